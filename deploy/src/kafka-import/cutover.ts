@@ -96,6 +96,8 @@ export interface ImportPlan {
 
 export interface CutoverOptions extends WriteOptions {
   readonly copier: TopicCopier
+  /** Whether to accept that the target rejects an ACL or a quota. */
+  readonly allowsIncomplete: boolean
   /** Copies the schemas. */
   readonly beforeWrite: () => Promise<void>
 }
@@ -133,6 +135,12 @@ export async function cutOver(context: ImportContext, plan: ImportPlan, options:
   assertVerified(listed('these groups lack offsets:', await writeGroups(context, written.newOffsets(groups))))
   await written.addOffsets(groups)
   const rejected = await writeAccess(context, written.newAccess(plan.access))
+  if (rejected.length > 0 && !options.allowsIncomplete)
+    throw new CommandError(
+      'INCOMPLETE',
+      summarizeProblems(rejected),
+      'then run the command again with --allow-incomplete',
+    )
   await written.addAccess(plan.access)
   const borrowed: string[] = []
   for (const topic of plan.topics) if (!(await removeStaged(context, topic))) borrowed.push(topic.source.name)

@@ -2,12 +2,17 @@
 import { isIP } from 'node:net'
 import type { Acl } from '@stratalog/client'
 import { mapConcurrently } from '@stratalog/proto'
+import { decodeBatch } from '@stratalog/proto/records'
+import type { SchemaKey } from '@stratalog/registry'
+import { RegistryCopy } from '@stratalog/registry/state'
 import { formatNames } from '../backup/backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
+import { schemaKeysOf } from '../backup/parts/restore-schemas.ts'
+import { catchUpWithCluster } from '../backup/registry-copies.ts'
 import { TIERING_KEY } from '../backup/tiering-settings.ts'
 import type { ImportContext, PlannedImport, TargetTopic } from './import-plan.ts'
 import type { SourceBounds } from './kafka-cluster.ts'
-import { KafkaError } from './kafka-error.ts'
+import { isKafkaError, KafkaError } from './kafka-error.ts'
 import { PartitionReader } from './partition-reader.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
 
@@ -91,11 +96,7 @@ export function findActivity(before: AllBounds, after: AllBounds, groups: readon
   ]
 }
 
-export function findDifferences(
-  topics: readonly TargetTopic[],
-  groups: readonly SourceGroup[],
-  access: SourceAccess,
-): string[] {
+export function findDifferences(topics: readonly TargetTopic[], groups: readonly SourceGroup[]): string[] {
   const namesOf = (test: (topic: TargetTopic) => unknown): string[] =>
     topics.flatMap((topic) => (!topic.isImported && test(topic) ? topic.source.name : []))
   const settingOf = ({ sourceConfigs }: TargetTopic, key: string): string | undefined =>
@@ -142,16 +143,72 @@ export function findDifferences(
       "these are tiered in Kafka, and get the target's default for that:",
       namesOf((topic) => !topic.isAttached && settingOf(topic, 'remote.storage.enable') === 'true'),
     ),
-    ...clientDifferences(groups, access),
+    ...listed('Kafka Streams needs group.protocol=classic for', groupsOf(groups, 'streams')),
   ]
 }
 
-function clientDifferences(groups: readonly SourceGroup[], access: SourceAccess): string[] {
-  const groupsOf = (type: string): string[] =>
-    groups.flatMap(({ groupId, groupType }) => (groupType === type ? groupId : []))
+function groupsOf(groups: readonly SourceGroup[], type: string): string[] {
+  return groups.flatMap(({ groupId, groupType }) => (groupType === type ? groupId : []))
+}
+
+const SAMPLE_BYTES = 64 * 1024
+/** A last sample begins this many offsets before the end, where transaction markers may be. */
+const TAIL_OFFSET_COUNT = 100
+/** Binary keys and values may begin like a schema id, but rarely like a low one, or in many records. */
+const LIKELY_ID_MAX = 2 ** 24
+const LIKELY_SHARE_MIN = 0.01
+
+/**
+ * Returns a sentence for each reason not to import these topics without their registry. It reads samples at the start,
+ * in the middle and at the end of each partition, so the time does not grow with the topics.
+ * @param wantsSchemas if false, only an id that the target already uses is a reason.
+ */
+export async function findSchemaUse(
+  { client, kafka }: ImportContext,
+  topics: readonly TargetTopic[],
+  bounds: AllBounds,
+  wantsSchemas: boolean,
+): Promise<string[]> {
+  const pending = topics.filter(({ isImported }) => !isImported)
+  const target = new RegistryCopy()
+  await catchUpWithCluster(client, target, kafka.signal)
+  const [colliding, framed] = [new Set<string>(), new Set<string>()]
+  const tasks = pending.flatMap(({ source }) =>
+    bounds.get(source.name)!.map((each, partition) => ({ source, partition, ...each })),
+  )
+  await mapConcurrently(tasks, REQUESTS_IN_FLIGHT_MAX, async ({ source, partition, startOffset, stableOffset }) => {
+    const reader = new PartitionReader(kafka, source, partition, SAMPLE_BYTES)
+    for (const offset of [
+      startOffset,
+      Math.floor((startOffset + stableOffset) / 2),
+      stableOffset - TAIL_OFFSET_COUNT,
+    ]) {
+      if (offset < startOffset || offset >= stableOffset) continue
+      const { chunks } = await reader.read(offset, stableOffset).catch((error: unknown) => {
+        if (isKafkaError(error, 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD')) return { chunks: [] }
+        throw error
+      })
+      const keys: SchemaKey[][] = []
+      for (const batch of chunks) for (const record of await decodeBatch(batch)) keys.push(schemaKeysOf(record))
+      if (keys.flat().some((key) => typeof key === 'number' && target.state.schema(key))) colliding.add(source.name)
+      const likely = keys.flat().filter((key) => typeof key === 'string' || key < LIKELY_ID_MAX)
+      if (wantsSchemas && likely.length > keys.length * LIKELY_SHARE_MIN) framed.add(source.name)
+    }
+  })
+  const advice = 'give --from-registry URL, or --no-schemas if clients keep their registry or have none'
+  const hasRegistry = wantsSchemas && pending.length > 0 && kafka.topics.has('_schemas')
   return [
-    ...listed('the progress of share groups is not copied:', groupsOf('share')),
-    ...(groups.some(({ groupId }) => groupId === '')
+    ...listed("without --from-registry URL, the target's own schemas would decode the records of", [...colliding]),
+    ...listed('records name schema ids in', [...framed]).map((text) => `${text}: ${advice}`),
+    ...(hasRegistry && framed.size === 0 ? [`Kafka has a schema registry: ${advice}`] : []),
+  ]
+}
+
+/** Returns a sentence for each kind of state that an import cannot copy. */
+export function findOmissions(groups: readonly SourceGroup[], access: SourceAccess): string[] {
+  return [
+    ...listed('the progress of share groups is not copied:', groupsOf(groups, 'share')),
+    ...(groups.some(({ groupId, offsets }) => groupId === '' && offsets.length > 0)
       ? ['the offsets of the group with an empty id are not copied']
       : []),
     ...listed(
@@ -160,7 +217,6 @@ function clientDifferences(groups: readonly SourceGroup[], access: SourceAccess)
         .filter(isUnsupportedDenial)
         .map(({ principal, host, resourceType, name }) => `${principal} from ${host} on ${resourceType} ${name}`),
     ),
-    ...listed('Kafka Streams needs group.protocol=classic for', groupsOf('streams')),
     ...listed(
       'the user of the import may not read these, and may not see all topics and groups either:',
       access.denied,

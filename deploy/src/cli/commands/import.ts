@@ -19,6 +19,10 @@ export function importCommand(): Command {
     .requiredOption('--from <brokers>', "Kafka's brokers, as HOST:PORT[,...]")
     .option('--command-config <file>', "a client.properties file with Kafka's TLS and SASL settings")
     .option('--from-registry <url>', "Kafka's schema registry (default: schema.registry.url in that file)")
+    .addOption(
+      new Option('--no-schemas', 'copy no schemas, as when clients keep their registry').conflicts('fromRegistry'),
+    )
+    .option('--allow-incomplete', 'accept that the state which the dry run names is not copied')
     .option('--dry-run', 'show what would be copied, what will differ, and how much the cutover copies')
     .addOption(new Option('--follow', 'keep copying to the stage while Kafka is in use').conflicts('finish'))
     .option('--finish', 'once the clients have stopped, copy the rest, write it to the cluster and verify it')

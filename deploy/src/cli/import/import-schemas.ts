@@ -10,19 +10,21 @@ export interface RegistryOutcome {
   /** One sentence each. */
   readonly conflicts: readonly string[]
   readonly omissions: readonly string[]
+  /** The omissions that leave records without their schema. */
+  readonly missing: readonly string[]
 }
 
 /** Resolves with null if no registry was given. */
 export type SchemaImport = (isDryRun: boolean) => Promise<RegistryOutcome | null>
 
 export function schemaImportOf(
-  options: { readonly fromRegistry?: string; readonly timeout?: number },
+  options: { readonly fromRegistry?: string; readonly schemas: boolean; readonly timeout?: number },
   properties: Properties,
   client: Client,
   signal: AbortSignal,
 ): SchemaImport {
   const url = options.fromRegistry ?? properties.get('schema.registry.url')?.split(',')[0]
-  if (url === undefined) return async () => null
+  if (url === undefined || !options.schemas) return async () => null
   if (!/^https?:\/\//.test(url))
     throw usageError('the URL of the schema registry has no scheme', 'give --from-registry http://HOST:PORT')
   const userInfo = properties.get('basic.auth.user.info') ?? properties.get('schema.registry.basic.auth.user.info')
@@ -32,11 +34,15 @@ export function schemaImportOf(
   return async (isDryRun) => {
     const result = await importRegistry(source, client.schemas, client, isDryRun, signal)
     if (!isDryRun) throwIfConflicting(result)
-    const omissions = result.omissions.map(({ subject, reason }) => `${subject} (${reason})`)
+    const namesOf = (isMissing: boolean): string[] =>
+      result.omissions.flatMap(({ subject, reason, isSchemaMissing }) =>
+        isSchemaMissing === isMissing ? `${subject} (${reason})` : [],
+      )
     return {
       changeCount: result.steps.length,
       conflicts: result.conflicts.map((each) => `schemas: ${each}`),
-      omissions,
+      omissions: namesOf(false),
+      missing: namesOf(true),
     }
   }
 }

@@ -12,7 +12,15 @@ import type { Warning } from '../../diagnostics/warning.ts'
 import { readProperties, securityOf } from '../../kafka-import/client-properties.ts'
 import { TopicCopier } from '../../kafka-import/copy-topics.ts'
 import { cutOver, type ImportPlan } from '../../kafka-import/cutover.ts'
-import { findActivity, findDifferences, findObstacles, listed, readBounds } from '../../kafka-import/import-checks.ts'
+import {
+  findActivity,
+  findDifferences,
+  findObstacles,
+  findOmissions,
+  findSchemaUse,
+  listed,
+  readBounds,
+} from '../../kafka-import/import-checks.ts'
 import { type ImportContext, planTargets, selectSource, type TargetTopic } from '../../kafka-import/import-plan.ts'
 import { KafkaCluster } from '../../kafka-import/kafka-cluster.ts'
 import { KafkaError } from '../../kafka-import/kafka-error.ts'
@@ -52,6 +60,9 @@ export interface KafkaImportOptions extends ClusterOptions {
   readonly from: string
   readonly commandConfig?: string
   readonly fromRegistry?: string
+  /** False with `--no-schemas`. */
+  readonly schemas: boolean
+  readonly allowIncomplete?: true
   readonly dryRun?: true
   readonly follow?: true
   readonly finish?: true
@@ -120,11 +131,31 @@ async function run(
   if (!options.dryRun) await lockStage(stage)
   const plan = await planImport(context)
   const registry = await schemas(true)
-  const obstacles = [...(await findObstacles(context, plan.topics, plan.bounds)), ...(registry?.conflicts ?? [])]
-  if (options.dryRun) await printDryRun(context, plan, { obstacles, registry, bucketUrl }, output)
+  const omissions = [
+    ...findOmissions(plan.groups, plan.access),
+    ...(registry === null
+      ? await findSchemaUse(context, plan.topics, plan.bounds, options.schemas)
+      : listed('these schemas cannot be copied:', registry.missing)),
+  ]
+  const obstacles = [
+    ...(await findObstacles(context, plan.topics, plan.bounds)),
+    ...(registry?.conflicts ?? []),
+    ...(options.allowIncomplete ? [] : omissions),
+  ]
+  const differences = [
+    ...findDifferences(plan.topics, plan.groups),
+    ...listed('these schemas are copied in part:', registry?.omissions ?? []),
+    ...(options.allowIncomplete ? omissions : []),
+  ]
+  if (options.dryRun) await printDryRun(context, plan, { obstacles, differences, registry, bucketUrl }, output)
   if (obstacles.length > 0) {
-    const hint = 'remove the cause, or select other topics with --topic'
-    throw new CommandError('BLOCKED', summarizeProblems(obstacles), hint)
+    const acceptance =
+      omissions.length > 0 && !options.allowIncomplete ? '; --allow-incomplete accepts what is not copied' : ''
+    throw new CommandError(
+      'BLOCKED',
+      summarizeProblems(obstacles),
+      `remove the cause, or select other topics with --topic${acceptance}`,
+    )
   }
   if (options.dryRun) return
   const onWarning = (warning: Warning): void => printWarning(warning, output)
@@ -156,13 +187,18 @@ async function run(
   const steps = await cutOver(context, plan, {
     copier,
     parallelism,
+    allowsIncomplete: options.allowIncomplete === true,
     onWarning,
     onProgress: (written) =>
       show(`wrote ${formatBytes(written.bytes)} to the cluster`, { writtenBytes: written.bytes }),
-    beforeWrite: async () => void (await schemas(false)),
+    beforeWrite: async () => {
+      const [rejected] = listed('these schemas were not copied:', (await schemas(false))?.missing ?? [])
+      if (rejected === undefined || options.allowIncomplete) return
+      throw new CommandError('INCOMPLETE', rejected, 'accept this with --allow-incomplete')
+    },
   })
   progress.stop()
-  await printImported(context, plan, { steps, registry, elapsedMs: performance.now() - startMs }, output)
+  await printImported(context, plan, { steps, differences, registry, elapsedMs: performance.now() - startMs }, output)
 }
 
 async function planImport(context: ImportContext): Promise<ImportPlan> {
@@ -256,14 +292,15 @@ function addressOf(text: string): { host: string; port: number } {
   throw usageError('--from is not a list of HOST:PORT', 'give the brokers as in bootstrap.servers')
 }
 
+interface Findings {
+  readonly differences: readonly string[]
+  readonly registry: RegistryOutcome | null
+}
+
 async function printDryRun(
   context: ImportContext,
   plan: ImportPlan,
-  {
-    obstacles,
-    registry,
-    bucketUrl,
-  }: { obstacles: readonly string[]; registry: RegistryOutcome | null; bucketUrl: string },
+  { obstacles, differences, registry, bucketUrl }: Findings & { obstacles: readonly string[]; bucketUrl: string },
   output: OutputFormat,
 ): Promise<void> {
   const { kafka, stage } = context
@@ -280,7 +317,6 @@ async function printDryRun(
   const topics = await mapConcurrently(plan.topics, REQUESTS_IN_FLIGHT_MAX, rowOf)
   const cutoverBytes = topics.reduce((sum, { cutover, bytes }) => sum + (cutover === 'copy' ? (bytes ?? 0) : 0), 0)
   const activity = findActivity(plan.bounds, await readBounds(context, plan.topics), plan.groups)
-  const differences = [...findDifferences(plan.topics, plan.groups, plan.access), ...schemaSteps(context, registry)]
   const unknown = topics.some(({ bytes, cutover }) => bytes === null && cutover === 'copy') ? 'at least ' : ''
   const advice =
     bucketUrl === '' || stage.isTargetBucket ? '' : `; with --stage ${bucketUrl}, it writes only the compacted topics`
@@ -299,10 +335,10 @@ async function printDryRun(
 async function printImported(
   context: ImportContext,
   plan: ImportPlan,
-  { steps, registry, elapsedMs }: { steps: readonly string[]; registry: RegistryOutcome | null; elapsedMs: number },
+  { steps, differences, registry, elapsedMs }: Findings & { steps: readonly string[]; elapsedMs: number },
   output: OutputFormat,
 ): Promise<void> {
-  const { access, topics, groups } = plan
+  const { access, topics } = plan
   const principals = access.acls.flatMap(({ principal }) => /^User:([^*].*)$/.exec(principal)?.[1] ?? [])
   const known = await context.client.admin.security.listUsers([]).catch(() => [])
   const users = [...new Set([...access.users, ...principals])].filter((user) =>
@@ -314,24 +350,15 @@ async function printImported(
       users,
     ),
     ...(access.acls.length === 0 ? [] : ['the ACLs apply only if the brokers enforce them: see docs/security.md']),
-    ...schemaSteps(context, registry),
     ...steps,
     ...(context.selection.topics.length + context.selection.groups.length === 0
       ? []
       : [`keep ${context.stage.storage.url}, which later imports from this cluster need`]),
     'start the clients with the new bootstrap.servers, and make sure that none still uses Kafka for these topics',
   ]
-  const differences = findDifferences(topics, groups, access)
   const summary = `imported and verified ${pluralize(topics.length, 'topic')}, ${contentsOf(plan, registry)} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   const result = { ...countsOf(plan, registry), topics: topics.map(({ source }) => source.name), differences, leftToDo }
   printDocument(result, () => summary + section('What differs', differences) + section('Left to do', leftToDo), output)
-}
-
-function schemaSteps({ kafka }: ImportContext, registry: RegistryOutcome | null): string[] {
-  if (registry !== null) return listed('these schemas are not copied:', registry.omissions)
-  return kafka.topics.has('_schemas')
-    ? ['Kafka has a schema registry, whose schemas are copied only with --from-registry URL']
-    : []
 }
 
 function countsOf({ groups, access }: ImportPlan, registry: RegistryOutcome | null) {

@@ -114,6 +114,19 @@ suite('import', { concurrency: 2 }, () => {
     })
   }
 
+  test('refuses records with schema ids without their registry', async () => {
+    await using site = await start()
+    await site.create('payments')
+    const id = await site.kafka.client.schemas.register('payments-value', { schema: '"int"' })
+    await site.kafka.producer.send({ topic: 'payments', value: Buffer.from([0, 0, 0, 0, id, 14]) })
+    assert.match(await site.run('', 6), /records name schema ids in payments: give --from-registry/)
+    await site.run('--no-schemas --dry-run')
+    assert.equal(await site.target.client.schemas.register('other-value', { schema: '"long"' }), id)
+    assert.match(await site.run('--no-schemas', 6), /the target's own schemas would decode the records of payments/)
+    assert.deepEqual(await site.target.topics(), [])
+    assert.match(await site.run('--allow-incomplete'), /verified 1 topic.*would decode/s)
+  })
+
   test('refuses while Kafka is in use, and moves one service at a time', async () => {
     await using site = await start()
     for (const name of ['a', 'b']) await site.create(name)
