@@ -89,15 +89,40 @@ test('numbers are inferred however programs write them', async () => {
     cells.map(Number),
   )
   assert.deepEqual(await read('a\n"1,234"\n5\n', { decimalSeparator: 'point' }), ['{"a":1234}', '{"a":5}'])
-  assert.deepEqual(await read('a\nNA\n5\n', { columnType: [{ name: 'a', type: 'number' }] }), ['{"a":null}', '{"a":5}'])
+  const columns: [string[], unknown[]][] = [
+    [
+      ['NA', '9', '-'],
+      [null, 9, null],
+    ],
+    [
+      ['9,5', '1.234', 'n/a'],
+      [9.5, 1234, null],
+    ],
+    [
+      ['1,200.50', '1,234', '5'],
+      [1200.5, 1234, 5],
+    ],
+    [
+      ['1,234,567', '5'],
+      [1234567, 5],
+    ],
+  ]
+  for (const [texts, values] of columns) {
+    const column = await read(`id;a\n${texts.map((text) => `x;${text}\n`).join('')}`)
+    assert.deepEqual(
+      column.map((text) => JSON.parse(text).a),
+      values,
+    )
+  }
 })
 
 test('a value after the sample is checked too', async () => {
   const last = async (row: string, lastRow: string): Promise<string> =>
-    (await read(`a,b\n${`${row}\n`.repeat(10_005)}${lastRow}\n`)).filter((text) => !text.startsWith('{')).join()
-  assert.match(await last('1,', '1,9'), /^CSV_MIXED_COLUMN.*empty in the first rows/)
+    (await read(`a,b\n${`${row}\n`.repeat(10_005)}${lastRow}\n`)).at(-1)!
+  assert.equal(await last('1,', '1,9'), '{"a":1,"b":9}')
+  assert.match(await last('1,', '1,9\n1,x'), /^INPUT_INVALID.*'b=string'/)
   assert.match(await last('1,7', '1,+4930123'), /^INPUT_INVALID.*'b=string'/)
-  assert.match(await last('1,7', '1,null'), /^INPUT_INVALID.*'b=number' to make it null/)
+  assert.equal(await last('1,7', '1,null'), '{"a":1,"b":null}')
   assert.deepEqual(await read('conversion\n0.10\n'), ['{"conversion":0.10}'])
 })
 
@@ -113,14 +138,22 @@ test('JSON that is read as lines causes a warning, and can be read as a whole', 
 })
 
 test('ids stay text, and declared types apply', async () => {
-  for (const cell of ['007', '+49 30', '+49', '12345678901234567890', '1e999', 'true', '5" disk']) {
-    const results = await read(`a,b\n1,1.5\n${cell},\n`)
-    const rows = results.filter((text) => !text.startsWith('CSV_')).map((text) => JSON.parse(text))
-    assert.deepEqual(rows, [
-      { a: '1', b: 1.5 },
-      { a: cell, b: null },
-    ])
+  const columns = [
+    ['01067', '80331'],
+    ['+4930123', '0171234567'],
+    ['12345678901234567890', '22345678901234567890'],
+    ['1', 'true'],
+    ['1', '5" disk'],
+    ['none', 'unknown'],
+  ]
+  for (const cells of columns) {
+    const rows = await read(`a,b\n${cells.map((cell) => `${cell},1.5\n`).join('')}`)
+    assert.deepEqual(
+      rows,
+      cells.map((a) => JSON.stringify({ a, b: 1.5 })),
+    )
   }
+  assert.deepEqual(await read('version\n1.9\n1.10\n'), ['{"version":"1.9"}', '{"version":"1.10"}'])
   assert.deepEqual(await read('a,b\n19.90,20.0\n5.25,5.25\n'), ['{"a":19.90,"b":20.0}', '{"a":5.25,"b":5.25}'])
   assert.deepEqual(await read('a,b,__proto__\nTRUE,"",""\nfalse,,1\n'), [
     '{"a":true,"b":"","__proto__":null}',
@@ -134,9 +167,7 @@ test('ids stay text, and declared types apply', async () => {
   assert.deepEqual(await read('a,b,c,d\n+01.10,12345678901234567890,[ 1.0 ],x\n', { columnType }), [
     '{"a":1.10,"b":12345678901234567890,"c":[1.0]}',
   ])
-  assert.deepEqual(await read('a;b\n1.234,50;1.5\n', { decimalSeparator: 'comma' }).then((rows) => rows.slice(1)), [
-    '{"a":1234.50,"b":"1.5"}',
-  ])
+  assert.deepEqual(await read('a;b\n1.234;1,234\n', { decimalSeparator: 'comma' }), ['{"a":1234,"b":1.234}'])
   assert.deepEqual(await read('a,b\n1\n2,3,\n4,5\n', { allowRaggedRows: true }), [
     '{"a":1,"b":null}',
     '{"a":2,"b":3}',
@@ -162,19 +193,21 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a,b\n1,2\na,b\n', /^INPUT_INVALID: line 3 repeats the header/],
     ['a,b\n1,2\n"3,4\n5,6\n', /^INPUT_INVALID: line 3 has a quote that is never closed/],
     ['a,b\n1,"x\n2,"y"\n', /^INPUT_INVALID: line 2 has text after the closing quote in column 2/],
-    ['a;b\nx;1,5\n', /^CSV_DECIMAL_SEPARATOR: line 2 .*kept as text.*--decimal-separator/],
-    ['a;b\nx;12\ny;1.234\n', /^CSV_DECIMAL_SEPARATOR: line 3 /],
+    ['a;b\nx;1,500\n', /^INPUT_INVALID: line 2 .*--decimal-separator/],
+    ['a;b\nx;1.5\ny;2,5\n', /^INPUT_INVALID: line 3 .*'b=string'/],
+    ['a;b\nx;12\ny;1.234\n', /^INPUT_INVALID: line 3 /],
     ['a;b\nx;1.000\n', /^INPUT_INVALID: line 2 .*--decimal-separator/, number],
     ['a,b\nx,1\ny,many\n', /^INPUT_INVALID: line 3 has "many" in column "b", which is not a number/, number],
-    ['a,b\n1,2\n2,3\nTotal,5\n', /^CSV_MIXED_COLUMN: line 4 has "Total".*--column-type 'a=string'/],
-    ['version\n1.9\n1.10\n', /^CSV_MIXED_COLUMN: line 3 has "1.10".*a version.*--column-type 'version=number'/],
-    ['a\nNA\nNA\n1\n', /^CSV_MIXED_COLUMN: line 2 has "NA".*--column-type 'a=number' to make it null/],
-    ['a\n01067\n80331\n', /^CSV_MIXED_COLUMN: line 2 has "01067".*may be an id/],
-    ['a\n1.5\ninf\n', /^CSV_MIXED_COLUMN: line 3 has "inf"/],
-    ['a\n9\n#DIV/0!\n', /^CSV_MIXED_COLUMN: line 3 /],
-    ['a\n(9.50)\n(100.00)\n20.00\n', /^CSV_MIXED_COLUMN: line 2 /],
-    ['a\n$5\n$12\n', /^CSV_MIXED_COLUMN: line 2 has "\$5"/],
-    ['a\n"1,234,567"\n5\n', /^CSV_DECIMAL_SEPARATOR: line 2 /],
+    ['a,b\n1,2\n2,3\nTotal,5\n', /^INPUT_INVALID: line 4 has "Total".*--column-type 'a=string'/],
+    ...['007', '+49', '12345678901234567890', '1e999'].map((cell): [string, RegExp] => [
+      `a\n1\n${cell}\n`,
+      /^INPUT_INVALID: line 3 .*a number or an id.*'a=number'.*'a=string'/,
+    ]),
+    ['a\n1.5\ninf\n', /^INPUT_INVALID: line 3 has "inf"/],
+    ['a\n9\n#DIV/0!\n', /^INPUT_INVALID: line 3 /],
+    ['a\n(9.50)\n(100.00)\n20.00\n', /^INPUT_INVALID: line 2 /],
+    ['a\n$5\n$12\n', /^INPUT_INVALID: line 2 has "\$5"/],
+    ['a\n"1,5"\n5\n', /^INPUT_INVALID: line 2 /],
     ['a,c\n1,2\n', /^USAGE: the input has no column "b"/, number],
     ["a\n'007\n", /^INPUT_INVALID: line 2 .*--spreadsheet/],
   ]

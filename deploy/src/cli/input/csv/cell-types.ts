@@ -21,7 +21,6 @@ const GROUPED_NUMBERS: Readonly<Record<DecimalSeparator, RegExp>> = {
 }
 /** Infinities, hexadecimal numbers, and the errors of spreadsheet formulas. */
 const OTHER_NUMBER = /^(?:[-+]?inf(?:inity)?|0x[\da-f]+|#(?:div\/0|num|value|ref)!)$/i
-export const COMMA_DECIMAL = /^-?(?:0|[1-9]\d*|[1-9]\d{0,2}(?:\.\d{3})+),\d+$/
 
 /** Returns the type that keeps a cell's value, even for a reader whose numbers are doubles. */
 export function naturalTypeOf(text: string, decimalSeparator: DecimalSeparator | undefined): CellType {
@@ -42,6 +41,24 @@ export function looksNumeric(text: string): boolean {
   return numberJson(bare, 'point') !== null || numberJson(bare, 'comma') !== null
 }
 
+/**
+ * Returns the decimal separator that a cell proves, such as `1,234.5` or `9,5`. Where commas separate the cells, `9,5` may
+ * also be a list.
+ */
+export function decimalSeparatorOf(texts: readonly string[], cellSeparator: string): DecimalSeparator | undefined {
+  const fitsOnly = (text: string, one: DecimalSeparator, other: DecimalSeparator): boolean =>
+    numberJson(text.trim(), one) !== null && numberJson(text.trim(), other) === null
+  if (texts.some((text) => fitsOnly(text, 'point', 'comma'))) return 'point'
+  const hasComma = cellSeparator !== ',' && texts.some((text) => text.includes(',') && fitsOnly(text, 'comma', 'point'))
+  return hasComma ? 'comma' : undefined
+}
+
+/** Whether a number depends on the decimal separator. Spreadsheets with a decimal comma do not separate cells with commas. */
+export function isAmbiguous(text: string, cellSeparator: string): boolean {
+  if (text.includes(',')) return numberJson(text.trim(), 'comma') !== null || numberJson(text.trim(), 'point') !== null
+  return cellSeparator !== ',' && /^\s*[+-]?[1-9]\d{0,2}\.\d{3}\s*$/.test(text)
+}
+
 /** Returns null if the text is not of the type. */
 export function cellJson(type: CellType, text: string, decimalSeparator: DecimalSeparator | undefined): string | null {
   if (type === 'string') return JSON.stringify(text)
@@ -55,7 +72,7 @@ export function cellJson(type: CellType, text: string, decimalSeparator: Decimal
 
 function numberJson(text: string, decimalSeparator: DecimalSeparator | undefined): string | null {
   let plain = text
-  if (decimalSeparator !== undefined) {
+  if (decimalSeparator === 'comma' || (decimalSeparator === 'point' && text.includes(','))) {
     if (!GROUPED_NUMBERS[decimalSeparator].test(text)) return null
     plain = decimalSeparator === 'comma' ? text.replaceAll('.', '').replace(',', '.') : text.replaceAll(',', '')
   }

@@ -1,15 +1,14 @@
 /** Chooses the type of each CSV column: from `--column-type`, else from the schema, else from a sample of its cells. */
 
 import { nearestName } from '@stratalog/proto'
-import { isMissingNumber } from '@stratalog/proto/json-text'
+import { isMissingNumber, isMostlyNumeric } from '@stratalog/proto/json-text'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { DataType, PayloadCodec, RecordPart } from '@stratalog/registry'
 import { usageError } from '../../../diagnostics/command-error.ts'
-import type { Warning } from '../../../diagnostics/warning.ts'
 import type { ReaderOptions } from '../input-reader.ts'
-import { invalidLine, isJsonText, lineText } from '../input-record.ts'
-import { type CellType, COMMA_DECIMAL, cellJson, looksNumeric, naturalTypeOf } from './cell-types.ts'
-import { type CsvOptions, DECIMAL_SEPARATORS } from './csv-options.ts'
+import { invalidLine, isJsonText } from '../input-record.ts'
+import { type CellType, cellJson, decimalSeparatorOf, looksNumeric, naturalTypeOf } from './cell-types.ts'
+import type { CsvOptions, DecimalSeparator } from './csv-options.ts'
 import { COLUMNS_HINT, type CsvHeader, quoted } from './find-header.ts'
 import type { CsvRow } from './row-parser.ts'
 
@@ -29,10 +28,12 @@ export interface Column {
   readonly index: number
   readonly type: CellType
   readonly isInferred: boolean
-  /** Whether the sample has no value of it, or only integers without a sign. */
-  readonly sampled: 'nothing' | 'unsigned' | 'other'
-  /** Whether a cell is a number that neither the options nor the sample determine. */
-  isAmbiguous(text: string): boolean
+  /** Whether it is text only because it has had nothing but empty cells and placeholders. */
+  readonly isUndecided: boolean
+  /** Whether the sample has only integers without a sign. */
+  readonly isUnsigned: boolean
+  /** Undefined if neither the options nor the sample determine it. */
+  readonly decimalSeparator: DecimalSeparator | undefined
 }
 
 /** The rows below the header from which types are inferred. */
@@ -59,13 +60,9 @@ const TYPES_BY_KIND: Readonly<Record<string, CellType>> = {
   map: 'json',
   struct: 'json',
 }
-const NUMERIC_TYPES: readonly CellType[] = ['number', 'float', 'decimal']
-/** With a decimal comma, this is an integer with a thousands separator. */
-const AMBIGUOUS_POINT = /^-?[1-9]\d{0,2}\.\d{3}$/
-const INTEGER = /^\s*-?\d+\s*$/
+const UNSIGNED = /^\+?\d+$/
 export const AMBIGUITY = 'whose value depends on the decimal separator'
 export const DECIMAL_HINT = 'add --decimal-separator comma or --decimal-separator point'
-const DECIMAL_WARNING: Warning = { code: 'CSV_DECIMAL_SEPARATOR', message: AMBIGUITY, hint: DECIMAL_HINT }
 
 /** Returns the columns that become fields. Errors: `USAGE`, `INPUT_INVALID`. */
 export function columnsOf(header: CsvHeader, sample: Sample, options: CsvReaderOptions): Column[] {
@@ -80,27 +77,40 @@ export function columnsOf(header: CsvHeader, sample: Sample, options: CsvReaderO
   const columns = header.names.flatMap((name, index): Column[] => {
     const declaredType = declared.get(name) ?? declared.get(null)
     if (name === '' || declaredType === 'skip') return []
-    const fieldType = fieldTypeOf(name, header, options)
     const cells = sample.rows.flatMap(({ lineNumber, cells }) =>
-      cells[index] ? [{ lineNumber, text: cells[index] }] : [],
+      cells[index]?.trim() ? [{ lineNumber, text: cells[index] }] : [],
     )
-    const known = declaredType ?? typeFromSchema(fieldType, cells, options)
-    const type = known ?? options.inferredTypes.get(name)
-    const mayBeNumeric = options.decimalSeparator === undefined && (type === undefined || NUMERIC_TYPES.includes(type))
-    const isUnclear =
-      mayBeNumeric && cells.every(({ text }) => INTEGER.test(text) || isAmbiguous(text, sample.separator))
-    const ambiguous = isUnclear && type === undefined ? cells.find(({ text }) => !INTEGER.test(text)) : undefined
-    if (ambiguous !== undefined) warnOfText(name, ambiguous, DECIMAL_WARNING, options)
-    const chosen = type ?? (ambiguous === undefined ? inferType(name, cells, options) : 'string')
-    if (known === undefined) options.inferredTypes.set(name, chosen)
-    const rejects = (text: string): boolean => isUnclear && chosen !== 'string' && isAmbiguous(text, sample.separator)
-    const areUnsigned = cells.every(({ text }) => /^\s*\d*\s*$/.test(text))
-    const sampled = cells.length === 0 ? 'nothing' : areUnsigned ? 'unsigned' : 'other'
-    return [{ name, index, type: chosen, sampled, isInferred: known === undefined, isAmbiguous: rejects }]
+    const schemaType = typeFromSchema(fieldTypeOf(name, header, options), cells, options)
+    return [typedColumn({ name, index }, declaredType ?? schemaType, cells, sample.separator, options)]
   })
-  const inferred = columns.filter(({ name, isInferred }) => isInferred && !earlierNames.has(name))
+  const inferred = columns.filter(({ name }) => options.inferredTypes.has(name) && !earlierNames.has(name))
   if (inferred.length > 0) options.onInferred(inferred)
   return columns
+}
+
+/**
+ * Infers the type from the cells, unless it is known. Errors: `INPUT_INVALID` if they may be numbers or text.
+ * @param separator that of the cells.
+ */
+export function typedColumn(
+  { name, index }: Pick<Column, 'name' | 'index'>,
+  known: CellType | undefined,
+  cells: readonly SampleCell[],
+  separator: string,
+  options: CsvReaderOptions,
+): Column {
+  const values = cells.filter(({ text }) => !isMissingNumber(text))
+  const texts = values.map(({ text }) => text)
+  const decimalSeparator = options.decimalSeparator ?? decimalSeparatorOf(texts, separator)
+  let type = known ?? options.inferredTypes.get(name)
+  if (type === undefined && values.length > 0) {
+    const isBoolean = cells.every(({ text }) => naturalTypeOf(text, undefined) === 'boolean')
+    type = isBoolean ? 'boolean' : numberOrText(name, values, decimalSeparator, options.source)
+    options.inferredTypes.set(name, type)
+  }
+  const isUnsigned = texts.length > 0 && texts.every((text) => /^\s*\d+\s*$/.test(text))
+  const [isInferred, isUndecided] = [known === undefined, type === undefined]
+  return { name, index, type: type ?? 'string', isInferred, isUndecided, isUnsigned, decimalSeparator }
 }
 
 /** Returns undefined if no schema has a type for the column. Errors: `INPUT_INVALID` if it cannot be encoded. */
@@ -139,55 +149,41 @@ function typeFromSchema(
   return cellType === 'decimal' && codecs.value?.type.kind === 'json' ? 'number' : cellType
 }
 
-function inferType(name: string, sample: readonly SampleCell[], options: CsvReaderOptions): CellType {
-  const cells = sample.filter(({ text }) => text.trim() !== '')
-  const types = cells.map(({ text }) => naturalTypeOf(text, options.decimalSeparator))
-  if (types.length === 0) return 'string'
-  if (types.every((type) => type === 'boolean')) return 'boolean'
-  const odd = cells.find((_, index) => types[index] !== 'number') ?? identifierIn(name, cells)
-  if (odd === undefined) return 'number'
-  const present = cells.filter(({ text }) => !isMissingNumber(text))
-  if (present.filter(({ text }) => looksNumeric(text)).length * 2 > present.length)
-    warnOfText(name, odd, whyNotNumber(name, odd.text, options), options)
-  return 'string'
-}
-
-/** Finds a phone number among integers that are not negative, or a version such as 1.10. */
-function identifierIn(name: string, cells: readonly SampleCell[]): SampleCell | undefined {
-  if (/\b(?:version|release)\b/i.test(name.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ')))
-    return cells.find(({ text }) => /\.\d+0$/.test(text))
-  const areUnsigned = cells.every(({ text }) => /^\s*\+?\d+\s*$/.test(text))
-  return areUnsigned ? cells.find(({ text }) => text.includes('+')) : undefined
-}
-
-function whyNotNumber(name: string, text: string, { decimalSeparator }: CsvOptions): Warning {
-  const code = 'CSV_MIXED_COLUMN'
-  const declare = `add --column-type ${shellQuote(`${name}=number`)}`
-  if (cellJson('number', text, decimalSeparator) !== null)
-    return { code, message: 'which may be an id or a version, whose text a number would change', hint: declare }
-  if (isMissingNumber(text))
-    return { code, message: 'which may be a missing number', hint: `${declare} to make it null` }
-  const hasSeparators =
-    decimalSeparator === undefined && DECIMAL_SEPARATORS.some((each) => cellJson('number', text, each))
-  return hasSeparators ? DECIMAL_WARNING : { code, message: 'which is not a plain number', hint: 'fix the line' }
-}
-
-/** Spreadsheets with a decimal comma do not separate cells with commas. */
-function isAmbiguous(text: string, separator: string): boolean {
-  return COMMA_DECIMAL.test(text.trim()) || (separator !== ',' && AMBIGUOUS_POINT.test(text.trim()))
-}
-
-/** Warns that a column is inferred as text because of this cell, and completes the message and the hint. */
-function warnOfText(
+function numberOrText(
   name: string,
-  { lineNumber, text }: SampleCell,
-  { code, message, hint }: Warning,
-  { source, onWarning }: ReaderOptions,
-): void {
-  const cell = `${lineText({ source, lineNumber })} has ${quoted(text)} in column ${quoted(name)}`
-  onWarning({
-    code,
-    message: `${cell}, ${message}; the column is kept as text`,
-    hint: `${hint}, or add --column-type ${shellQuote(`${name}=string`)} if it is text`,
-  })
+  cells: readonly SampleCell[],
+  decimalSeparator: DecimalSeparator | undefined,
+  source: string | null,
+): CellType {
+  const texts = cells.map(({ text }) => text.trim())
+  if (areIdentifiers(name, texts)) return 'string'
+  const areUnsigned = texts.every((text) => UNSIGNED.test(text))
+  const odd = cells.find(
+    ({ text }) => naturalTypeOf(text, decimalSeparator) !== 'number' || (areUnsigned && text.includes('+')),
+  )
+  if (odd === undefined) return 'number'
+  if (!isMostlyNumeric(texts.filter(looksNumeric).length, texts.length)) return 'string'
+  const declare = (type: string): string => `add --column-type ${shellQuote(`${name}=${type}`)}`
+  const fits = (each: DecimalSeparator | undefined): boolean => cellJson('number', odd.text, each) !== null
+  const hasSeparators = decimalSeparator === undefined && (fits('comma') || fits('point'))
+  const [reason, hint] = fits(decimalSeparator)
+    ? ['which may be a number or an id', declare('number')]
+    : hasSeparators
+      ? [AMBIGUITY, DECIMAL_HINT]
+      : ['which is not a plain number like the others', 'fix the line']
+  const problem = `has ${quoted(odd.text)} in column ${quoted(name)}, ${reason}`
+  throw invalidLine({ source, lineNumber: odd.lineNumber }, problem, `${hint}, or ${declare('string')} if it is text`)
+}
+
+/**
+ * Recognizes versions such as 1.10, and digits that a number would change, such as postal codes and phone numbers. Digits
+ * of one length compare as text just as they do as numbers.
+ */
+function areIdentifiers(name: string, texts: readonly string[]): boolean {
+  if (/\b(?:version|release)\b/i.test(name.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ')))
+    return texts.some((text) => /\.\d+0$/.test(text))
+  if (!texts.every((text) => UNSIGNED.test(text))) return false
+  if (texts.every((text) => text.length === texts[0]!.length && text[0] !== '+'))
+    return texts.some((text) => naturalTypeOf(text, undefined) === 'string')
+  return texts.every((text) => /^[+0]\d/.test(text))
 }

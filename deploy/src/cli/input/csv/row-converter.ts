@@ -6,9 +6,17 @@ import { isMissingNumber } from '@stratalog/proto/json-text'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { type PayloadCodec, ValueError } from '@stratalog/registry'
 import { encodePayload } from '../../schema/record-encoder.ts'
-import { invalidLine, lineText } from '../input-record.ts'
-import { cellJson, looksNumeric, naturalTypeOf } from './cell-types.ts'
-import { AMBIGUITY, type Column, type CsvReaderOptions, columnsOf, DECIMAL_HINT, type Sample } from './column-types.ts'
+import { invalidLine } from '../input-record.ts'
+import { type CellType, cellJson, isAmbiguous, naturalTypeOf } from './cell-types.ts'
+import {
+  AMBIGUITY,
+  type Column,
+  type CsvReaderOptions,
+  columnsOf,
+  DECIMAL_HINT,
+  type Sample,
+  typedColumn,
+} from './column-types.ts'
 import { COLUMNS_HINT, type CsvHeader, quoted } from './find-header.ts'
 import type { CsvRow } from './row-parser.ts'
 
@@ -19,10 +27,9 @@ interface Field extends Column {
   readonly emptyForms: (string | null)[]
   /** Whether the schema has been tried with an empty cell of this column. */
   isEmptyTested: boolean
-  /** Whether it is text only for lack of a sample, and has had no value yet. */
-  awaitsValue: boolean
 }
 
+const NUMERIC_TYPES: readonly CellType[] = ['number', 'float', 'decimal']
 const LAYOUT_HINT = 'quote the cells that contain the separator, or check --separator and --header-line'
 
 export class RowConverter {
@@ -30,11 +37,13 @@ export class RowConverter {
   readonly #options: CsvReaderOptions
   readonly #fields: readonly Field[]
   readonly #cellCountMin: number
+  readonly #separator: string
 
   /** Errors: `USAGE`, `INPUT_INVALID`. */
   constructor(header: CsvHeader, sample: Sample, options: CsvReaderOptions) {
     this.#header = header
     this.#options = options
+    this.#separator = sample.separator
     this.#cellCountMin = header.names.findLastIndex((name) => name !== '') + 1
     // A wrong separator or header causes errors about types too, which would be misleading.
     for (const row of sample.rows) if (row.lineNumber > options.skipLines) this.#checkLayout(row)
@@ -43,7 +52,6 @@ export class RowConverter {
       prefix: `${JSON.stringify(column.name)}:`,
       emptyForms: column.type === 'string' ? ['null', null, '""'] : ['null', null],
       isEmptyTested: false,
-      awaitsValue: column.isInferred && column.type === 'string' && column.sampled === 'nothing',
     }))
   }
 
@@ -82,43 +90,34 @@ export class RowConverter {
 
   /** Returns JSON text, or null for an empty cell. */
   #valueOf(field: Field, row: CsvRow): string | null {
-    const { name, index, type, isInferred, isAmbiguous } = field
-    const { decimalSeparator } = this.#options
-    const text = row.cells[index] ?? null
+    const text = row.cells[field.index] ?? null
+    if (field.isUndecided && text !== null && !isMissingNumber(text)) {
+      const cells = [{ lineNumber: row.lineNumber, text }]
+      Object.assign(field, typedColumn(field, undefined, cells, this.#separator, this.#options))
+    }
+    const { name, type, isInferred, decimalSeparator } = field
     if (text === null || (type !== 'string' && text.trim() === '')) return null
     if (this.#options.spreadsheet === undefined && isProtected(text)) {
       const hint =
         'add --spreadsheet to remove such apostrophes, which exports add for spreadsheets, or --no-spreadsheet to keep them'
       throw this.#invalid(row, `has ${quoted(text)} in column ${quoted(name)}`, hint)
     }
-    if (field.awaitsValue && text !== '') this.#checkFirstValue(field, text, row)
-    const mayBePhoneNumber = field.sampled === 'unsigned' && /^\s*\+\d+\s*$/.test(text)
+    const mayBePhoneNumber = field.isUnsigned && /^\s*\+\d+\s*$/.test(text)
     const isChanged =
       isInferred && type !== 'string' && (mayBePhoneNumber || naturalTypeOf(text, decimalSeparator) !== type)
-    const json = isChanged || isAmbiguous(text) ? null : cellJson(type, text, decimalSeparator)
+    const isUnclear =
+      decimalSeparator === undefined && NUMERIC_TYPES.includes(type) && isAmbiguous(text, this.#separator)
+    const json = isChanged || isUnclear ? null : cellJson(type, text, decimalSeparator)
     if (json !== null) return json
-    if (type === 'number' && !isInferred && isMissingNumber(text)) return null
+    if (NUMERIC_TYPES.includes(type) && isMissingNumber(text)) return null
     const cell = `has ${quoted(text)} in column ${quoted(name)}`
-    if (isAmbiguous(text)) throw this.#invalid(row, `${cell}, ${AMBIGUITY}`, DECIMAL_HINT)
+    if (isUnclear) throw this.#invalid(row, `${cell}, ${AMBIGUITY}`, DECIMAL_HINT)
     if (isInferred) {
-      const hint =
-        type === 'number' && isMissingNumber(text)
-          ? `add --column-type ${shellQuote(`${name}=number`)} to make it null`
-          : `declare the type, such as --column-type ${shellQuote(`${name}=string`)}`
+      const hint = `declare the type, such as --column-type ${shellQuote(`${name}=string`)}`
       throw this.#invalid(row, `${cell}, which does not fit the type ${type} inferred from the first rows`, hint)
     }
     const expected = { json: 'JSON', boolean: 'true, false, 1 or 0' }[type as string] ?? 'a number'
-    const mayHaveSeparators = expected === 'a number' && decimalSeparator === undefined && text.includes(',')
-    throw this.#invalid(row, `${cell}, which is not ${expected}`, mayHaveSeparators ? DECIMAL_HINT : 'fix the cell')
-  }
-
-  #checkFirstValue(field: Field, text: string, { lineNumber }: CsvRow): void {
-    field.awaitsValue = false
-    if (!looksNumeric(text)) return
-    const location = lineText({ source: this.#options.source, lineNumber })
-    const message = `${location} has ${quoted(text)} in column ${quoted(field.name)}, which is kept as text because it was empty in the first rows`
-    const hint = `add --column-type ${shellQuote(`${field.name}=number`)}`
-    this.#options.onWarning({ code: 'CSV_MIXED_COLUMN', message, hint })
+    throw this.#invalid(row, `${cell}, which is not ${expected}`, 'fix the cell')
   }
 
   /** Finds out by trial what the schema accepts for empty cells, because its types do not show what is optional. */
