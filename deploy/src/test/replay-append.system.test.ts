@@ -51,10 +51,7 @@ test('one command starts an export and continues it from any source', async () =
   await produce('{"price":"free","note":"new"}')
   await run(['backup', backup])
   const warnings = await run([...append, '--data', backup, '--quiet'])
-  assert.match(
-    warnings,
-    /VALUES_DO_NOT_FIT: field "price": .*kept in _rest.*\nhint: .*--fields price:string.*docs\/tables\.md/,
-  )
+  assert.match(String(filesOf(out, 'orders')[1]), /,free\n$/)
   assert.match(warnings, /FIELD_WITHOUT_COLUMN: field "note"/)
   assert.deepEqual(
     filesOf(out, 'orders').map((file) => String(file).split('\n')[0]),

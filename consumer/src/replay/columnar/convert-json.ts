@@ -1,7 +1,7 @@
 /** Converts parsed JSON to table values: JSON Schema payloads, plain JSON, defaults, and what was kept in `_rest`. */
 import { isDecimal } from '@stratalog/proto'
 import { doubleOf, int64Of, isJsonObject, ownField, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
-import { Decimal } from '@stratalog/proto/json-text'
+import { Decimal, isQuotedNumber } from '@stratalog/proto/json-text'
 import { parseDate, parseDecimal, parseTime, parseTimestamp, setOwn } from '@stratalog/registry'
 import { epochInstant, parseInstant, toEpochUnits } from '../sinks/instant.ts'
 import {
@@ -170,10 +170,10 @@ function nanosecondsOf(to: ScalarType & TimestampType, value: unknown): bigint |
   return instant === undefined ? null : toEpochUnits(instant, NANOSECOND_DIGITS)
 }
 
-/** A declared column also takes a number that is written as a string. */
+/** A number may be written as a string, and for a declared column also with an exponent. */
 function numberOf({ isDeclared }: ScalarType, value: unknown): number | string | null {
   if (typeof value === 'number') return value
-  return isDeclared && typeof value === 'string' && isDecimal(value) ? value : rawNumberText(value)
+  return typeof value === 'string' && (isDeclared ? isDecimal : isQuotedNumber)(value) ? value : rawNumberText(value)
 }
 
 /** A number with too many digits after the point is rounded, and reported. */

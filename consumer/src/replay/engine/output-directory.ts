@@ -126,6 +126,10 @@ export class OutputDirectory {
     }
   }
 
+  removeFiles(files: readonly WrittenFile[]): void {
+    for (const { path } of files) this.#remove(path)
+  }
+
   append(entry: JournalEntry): void {
     this.#checkLock()
     this.#journal?.append(entry)

@@ -45,6 +45,9 @@ import { type ColumnSampling, completeColumns, inferColumns } from './sample-col
 /** Partition directories of the output (`topic=T/part=P`), which readers treat as columns. */
 const DIRECTORY_COLUMNS = ['topic', 'part']
 
+/** Among the chosen fields, this stands for all that are inferred. */
+const ALL_FIELDS = '*'
+
 type RequestedForm = FormOptions & { readonly kind: 'files' | 'text' }
 
 type Settings = Readonly<Record<string, unknown>>
@@ -62,6 +65,8 @@ interface RunContext {
   readonly resolved: ResolvedReplayOptions
   readonly decode: boolean | undefined
   readonly startedAtMs: number
+  /** See `SampleSource.isExhaustive`. */
+  readonly isExhaustive?: boolean
 }
 
 /** @param directory null if the replay has no checkpoint. */
@@ -80,6 +85,15 @@ export async function prepareRun(
   // An append that repeats the last run's manifest has nothing to add to that run.
   const proceed = append === true && manifest?.id !== checkpoint.header.manifest.id ? appendRun : resumeRun
   return { ...(await proceed(context, directory, checkpoint)), isResumed: true, decode }
+}
+
+/** Returns the form whose columns are inferred from all records of a run, rather than from a sample. */
+export function exhaustiveForm(
+  options: ReplayOptions,
+  resolved: ResolvedReplayOptions,
+  { header, decode }: Pick<PreparedRun, 'header' | 'decode'>,
+): Promise<FileForm | null> {
+  return sampleForm({ options, resolved, decode, startedAtMs: header.startedAtMs, isExhaustive: true }, header.manifest)
 }
 
 async function start(context: RunContext, directory: OutputDirectory | null): Promise<JournalContent> {
@@ -170,6 +184,7 @@ async function sampleForm(context: RunContext, manifest: ReplayManifest): Promis
     decoder,
     readOptions,
     isAppend: context.options.append,
+    isExhaustive: context.isExhaustive === true,
   })
   if (sink.kind === 'text') checkUncompressed(form)
   return form
@@ -319,8 +334,11 @@ export async function resolveForm(
   // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
   if (fields !== undefined) checkChosenFields(fields, place)
   const sampling = { ...sample, isColumnar: isColumnar(format) }
-  const sampled =
-    fields === undefined ? await inferColumns(sampling, columnsMode) : await completeColumns(sampling, fields)
+  const isChosen = fields?.every(({ name }) => name !== ALL_FIELDS) === true
+  const declared = fields?.filter(({ name, type }) => name !== ALL_FIELDS && type !== 'auto')
+  const sampled = isChosen
+    ? await completeColumns(sampling, fields)
+    : await inferColumns(sampling, requested.columns === 'json' ? 'json' : 'auto', declared)
   if (sampled.mode === 'raw' && sample.decoder !== null)
     return formWithSchema({ mode: 'raw', fields: [], place: true, reportsSchemaIds: true })
   if (sampled.mode !== 'json') return unparsedValueForm(sampled.mode)
@@ -332,7 +350,7 @@ export async function resolveForm(
     fields: nameColumns(columns, [...directoryColumnNames, ...builtInColumnNames]),
     place,
     ...(place ? { rest: true } : {}),
-    ...(fields === undefined ? {} : { chosen: true }),
+    ...(isChosen ? { chosen: true } : {}),
     ...(sampled.envelopes ? { envelopes: true } : {}),
   })
 }

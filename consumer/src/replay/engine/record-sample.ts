@@ -23,6 +23,8 @@ export interface SampleSource {
   /** Null if records are not decoded. */
   readonly decoder: ReplayDecoder | null
   readonly readOptions: Omit<ReadSplitOptions, 'fromOffset' | 'onGap'>
+  /** Whether the sample is all records, because a smaller one has proved wrong. */
+  readonly isExhaustive?: boolean
 }
 
 /** Receives a record that is not a tombstone, and may decode it. */
@@ -33,17 +35,13 @@ export type SampleVisitor = (record: LogRecord, value: Buffer, topic: string) =>
  * nearest to the replay's ranges instead, without the filter.
  * @returns the source of the sample; null if no value was found.
  */
-export async function sampleRecords<From extends SampleSource>(
-  from: From,
-  visit: SampleVisitor,
-  recordCountMax?: number,
-): Promise<From | null> {
+export async function sampleRecords<From extends SampleSource>(from: From, visit: SampleVisitor): Promise<From | null> {
   let hasValues = false
   const visitValue: SampleVisitor = (record, value, topic) => {
     visit(record, value, topic)
     hasValues = true
   }
-  await sampleStarts(from, visitValue, recordCountMax)
+  await sampleStarts(from, visitValue)
   if (hasValues) return from
   const nearby = {
     ...from,
@@ -51,7 +49,7 @@ export async function sampleRecords<From extends SampleSource>(
     // These records are not exported, so their loss must not fail the replay.
     readOptions: { skipCorrupt: true, onDeleted: 'skip', signal: from.readOptions.signal },
   }
-  await sampleStarts(nearby, visitValue, recordCountMax)
+  await sampleStarts(nearby, visitValue)
   return hasValues ? nearby : null
 }
 
@@ -70,18 +68,15 @@ async function nearbySplits({ source, manifest, readOptions: { signal } }: Sampl
 }
 
 /** Samples the first records of the splits. */
-export async function sampleStarts(
-  from: SampleSource,
-  visit: SampleVisitor,
-  recordCountMax: number = RECORD_COUNT_MAX,
-): Promise<void> {
-  const splits = spreadEvenly(from.manifest.splits)
+async function sampleStarts(from: SampleSource, visit: SampleVisitor): Promise<void> {
+  const splits = from.isExhaustive ? from.manifest.splits : spreadEvenly(from.manifest.splits)
   const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
     // The limits are cumulative, so budget that a small split leaves unused goes to the following splits.
-    const recordCountLimit = Math.ceil((recordCountMax * (index + 1)) / splits.length)
+    const recordCountLimit = Math.ceil((RECORD_COUNT_MAX * (index + 1)) / splits.length)
     const bytesLimit = Math.ceil((BYTES_MAX * (index + 1)) / splits.length)
-    const isEnough = (): boolean => seen.recordCount >= recordCountLimit || seen.bytes >= bytesLimit
+    const isEnough = (): boolean =>
+      !from.isExhaustive && (seen.recordCount >= recordCountLimit || seen.bytes >= bytesLimit)
     await readUntil(from, split, split.startOffset, isEnough, (record) => {
       if (isEnough()) return
       if (record.value !== null) visit(record, record.value, split.topic)

@@ -24,7 +24,7 @@ import { addRun, emptyTotals } from './export-totals.ts'
 import type { JournalEntry, JournalHeader } from './journal.ts'
 import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
 import { OutputDirectory } from './output-directory.ts'
-import { prepareRun } from './prepare-run.ts'
+import { exhaustiveForm, type PreparedRun, prepareRun } from './prepare-run.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
 import { type ReplayOptions, type ResolvedReplayOptions, resolveReplayOptions } from './replay-options.ts'
@@ -140,8 +140,34 @@ class ReplayRun {
   }
 
   async run(): Promise<ReplaySummary> {
+    const prepared = await prepareRun(this.#options, this.#resolved, this.#directory)
+    let summary = await this.#write(prepared)
+    const corrected = await this.#withCorrectedColumns(prepared, summary)
+    if (corrected !== null) summary = await this.#write(corrected)
+    this.#directory?.complete(summary)
+    return summary
+  }
+
+  /**
+   * Starts the run again if its sample has given columns that do not hold all values, and no earlier run has files with
+   * them. Otherwise returns null.
+   */
+  async #withCorrectedColumns(run: PreparedRun, { misfits, rejects }: ReplaySummary): Promise<PreparedRun | null> {
+    const directory = this.#directory!
+    if (this.#options.sink.kind !== 'files' || run.header.earlier?.recordCount) return null
+    if (!misfits.some(({ reason }) => ['type', 'precision', 'no-column'].includes(reason))) return null
+    if (isRunFinished(NODE_OUTPUT_FILES, directory.path, run)) return null
+    const resolved = await exhaustiveForm(this.#options, this.#resolved, run)
+    if (JSON.stringify(resolved) === JSON.stringify(this.#form)) return null
+    const header = { ...run.header, resolved }
+    directory.beginNextRun(header, [])
+    directory.removeFiles(rejects)
+    this.#results.clear()
+    return { ...run, header, entries: [] }
+  }
+
+  async #write({ header, entries, isResumed, decode }: PreparedRun): Promise<ReplaySummary> {
     const { sink, onProgress } = this.#options
-    const { header, entries, isResumed, decode } = await prepareRun(this.#options, this.#resolved, this.#directory)
     const { manifest } = header
     const form = header.resolved as FileForm | null
     this.#form = form
@@ -173,9 +199,7 @@ class ReplayRun {
     // The few records of a later append may well lack a field.
     if (this.#options.allowAbsentFields !== true && !header.earlier?.recordCount) checkFieldsFound(run)
     const paths = (await schemaFiles?.update((run.total ?? run).partitions)) ?? []
-    const summary = paths.length === 0 ? run : { ...run, schemaFiles: paths }
-    this.#directory?.complete(summary)
-    return summary
+    return paths.length === 0 ? run : { ...run, schemaFiles: paths }
   }
 
   async close(): Promise<void> {

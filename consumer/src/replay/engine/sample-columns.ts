@@ -241,8 +241,6 @@ export class TimePrecisionInference {
 const MAJORITY_TENTHS = 9
 /** The same for values with a schema, which the other modes would leave without columns. */
 const SCHEMA_TENTHS = 1
-/** The size of a sample that only has to find schemas. */
-const SCHEMA_SAMPLE_RECORD_COUNT = 4096
 
 export interface ColumnSampling extends SampleSource {
   readonly loader: SchemaLoader
@@ -258,8 +256,15 @@ export interface SampledColumns {
   readonly envelopes: boolean
 }
 
-/** Infers the columns. With the mode `json`, Kafka Connect envelopes are ordinary JSON objects. */
-export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'json'): Promise<SampledColumns> {
+/**
+ * Infers the columns. With the mode `json`, Kafka Connect envelopes are ordinary JSON objects.
+ * @param declared columns that replace or follow the inferred ones.
+ */
+export async function inferColumns(
+  sampling: ColumnSampling,
+  mode: 'auto' | 'json',
+  declared: readonly Column[] = [],
+): Promise<SampledColumns> {
   const { decoder, isColumnar } = sampling
   const types = decoder === null ? null : new SampledTypes(decoder, mode === 'auto')
   const inference = new SchemaInference()
@@ -282,7 +287,7 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
     hasShare(inference.objectCount + counts.typed, MAJORITY_TENTHS) ||
     hasShare(counts.schema, SCHEMA_TENTHS) ||
     (sampled === null && types !== null && types.fields().some(({ role }) => role === undefined))
-  if (mode === 'auto' && !hasFields) {
+  if (mode === 'auto' && !hasFields && declared.length === 0) {
     // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only
     // if every value is text.
     const isText = counts.text === counts.all || hasShare(counts.printable, MAJORITY_TENTHS)
@@ -291,13 +296,14 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
   if (types !== null && sampled !== null) await completeTypes(sampled, types)
   const all = (types?.fields() ?? []).map((field) => columnOf(field, isColumnar))
   const typed = all.filter(({ role }) => role === undefined)
+  const declaredByName = new Map(declared.map((column) => [column.name, { ...column, isInferred: false }]))
   const typedNames = new Set(typed.map(({ name }) => name))
-  const fields = [
+  const plain = inference.fields().filter(({ name }) => !typedNames.has(name))
+  const inferred = [
     ...typed,
-    ...inference
-      .fields({ expectsMore: sampling.isAppend, isTyped: isColumnar })
-      .filter(({ name }) => !typedNames.has(name)),
+    ...plain.map((field) => declaredByName.get(field.name) ?? inference.columnOf(field, sampling)),
   ]
+  const fields = [...new Map([...inferred.map((column) => [column.name, column] as const), ...declaredByName]).values()]
   const roles = all.filter(({ role }) => role !== undefined)
   return {
     mode: 'json',
@@ -317,17 +323,20 @@ function columnOf({ name, type, role, history }: TableField, isColumnar: boolean
 export async function completeColumns(sampling: ColumnSampling, chosen: readonly Column[]): Promise<SampledColumns> {
   const { decoder, isColumnar } = sampling
   const envelopes = decoder !== null && !chosen.some(({ name, field = name }) => addressesEnvelope(field.split('.')))
-  const needsTypes = isColumnar && decoder !== null && chosen.some(({ type }) => type === 'auto')
-  const types = needsTypes ? new SampledTypes(decoder, envelopes) : null
-  const addType: SampleVisitor = (record, _, topic) => void types?.add(record, topic)
+  const untyped = isColumnar ? chosen.filter(({ type }) => type === 'auto') : []
+  const types = decoder !== null && untyped.length > 0 ? new SampledTypes(decoder, envelopes) : null
+  const readers = untyped.map(({ name, field = name }) => [field, fieldReader(field)] as const)
+  const inference = new SchemaInference()
   const times = new TimePrecisionInference(chosen)
-  let sampled: ColumnSampling | null = null
-  if (isColumnar && times.needsSample) {
-    sampled = await sampleRecords(sampling, (record, value, topic) => {
-      addType(record, value, topic)
-      times.add(fieldsJsonOf(sampling, record, value, envelopes))
-    })
-  } else if (types !== null) sampled = await sampleRecords(unfiltered(sampling), addType, SCHEMA_SAMPLE_RECORD_COUNT)
+  const visit: SampleVisitor = (record, value, topic) => {
+    const isTyped = types?.add(record, topic) === 'typed'
+    const json = isTyped && !times.needsSample ? undefined : fieldsJsonOf(sampling, record, value, envelopes)
+    times.add(json)
+    if (!isTyped && isJsonObject(json))
+      inference.add(Object.fromEntries(readers.map(([name, read]) => [name, read(json) ?? null])))
+  }
+  const needsSample = untyped.length > 0 || (isColumnar && times.needsSample)
+  const sampled = needsSample ? await sampleRecords(sampling, visit) : null
   if (sampled === null) await types?.addRegistered(sampling.loader, sampling.manifest.topics)
   else if (types !== null) await completeTypes(unfiltered(sampled), types)
   const fields = times.columns().map((column): Column => {
@@ -335,7 +344,10 @@ export async function completeColumns(sampling: ColumnSampling, chosen: readonly
     const name = column.field ?? column.name
     const schemaId = ROLE_FIELDS['schema-id']
     const dataType = types?.typeOf(name) ?? (types !== null && name === schemaId.name ? schemaId.type : null)
-    return dataType === null || dataType.kind === 'json' ? { ...column, type: 'string' } : { ...column, dataType }
+    if (dataType !== null) return dataType.kind === 'json' ? { ...column, type: 'string' } : { ...column, dataType }
+    const field = inference.fields().find((each) => each.name === name)
+    if (field === undefined) return { ...column, type: 'string' }
+    return { ...inference.columnOf(field, sampling), name: column.name, field: column.field, isInferred: true }
   })
   return { mode: 'json', fields, envelopes }
 }

@@ -221,7 +221,7 @@ function misfitError(split: ReplaySplit, { offset }: LogRecord, reason: string):
     `${split.topic}-${split.partition} at offset ${offset}: ${reason}`,
     {
       metadata: { offset: String(offset) },
-      hint: 'Keep the position columns, which include _rest for values that fit no other column. Or choose types that fit, such as string.',
+      hint: 'Keep the position columns, which include _rest for values that fit no other column. Or declare types that fit, such as string.',
     },
   )
 }

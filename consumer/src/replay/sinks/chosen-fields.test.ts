@@ -13,7 +13,7 @@ import { RowShaper } from './row-shaper.ts'
 const PLACE = { topic: 't', partition: 0 }
 
 function chosen(fields: string, place = false): OutputSchema {
-  return { mode: 'json', fields: parseFields(fields), place, rest: place, chosen: true }
+  return { mode: 'json', fields: parseFields(fields, 'string'), place, rest: place, chosen: true }
 }
 
 async function encoded(format: FileFormat, schema: OutputSchema, values: readonly (string | null)[]): Promise<Buffer> {
@@ -36,7 +36,7 @@ test('a selected field resolves to the top-level key of that name, or else to a 
 })
 
 test('an inferred column is never a path', () => {
-  const shaper = new RowShaper({ mode: 'json', fields: parseFields('a.b'), place: false }, PLACE)
+  const shaper = new RowShaper({ mode: 'json', fields: parseFields('a.b:string'), place: false }, PLACE)
   assert.equal(shaper.shape(record({ value: '{"a":{"b":1}}' })), 'field a is not in the schema')
 })
 

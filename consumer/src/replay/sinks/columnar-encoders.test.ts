@@ -11,7 +11,7 @@ import { encoderFactory, type FileCompression, type FileFormat } from './file-fo
 
 const JSON_SCHEMA: OutputSchema = {
   mode: 'json',
-  fields: parseFields('i:int64,n:int32,d:double,b:boolean,s,j:json,t:timestamp'),
+  fields: parseFields('i:int64,n:int32,d:double,b:boolean,s:string,j:json,t:timestamp'),
   place: true,
 }
 const PLACE = { topic: 't', partition: 3 }

@@ -15,7 +15,7 @@ import type { TimePrecision } from './instant.ts'
  * The type of a column.
  * `string` holds any value: text unchanged, anything else as JSON text. `json` holds the JSON text of any value.
  * `timestamp` holds RFC 3339 times, and numbers since 1970 in its `unit`. `int64` is exact.
- * `auto` is the type that the records' schemas give the field, or else `string`.
+ * `auto` is the type that the records' schemas give the field, or else the one inferred from its values.
  */
 export type ColumnType = 'auto' | 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
 
@@ -35,6 +35,10 @@ export interface Column {
    * close to 1970 or beyond the year 9999 does not fit.
    */
   readonly unit?: TimeUnit | undefined
+  /** Set by the replay for a chosen field whose type it has inferred, and to false for one that is declared beside `*`. */
+  readonly isInferred?: boolean | undefined
+  /** Set by the replay for a `string` column whose sampled values would also fit another type. */
+  readonly isUndecided?: true | undefined
   /** Set by the replay for a column that describes the record's schema. */
   readonly role?: FieldRole | undefined
   /** Set by the replay: how the field is found in other versions of its schema. */
@@ -66,6 +70,8 @@ export interface OutputSchema {
   readonly rest?: boolean | undefined
   /** Whether the user chose the fields. If so, JSON fields without a column are not reported as lost data. */
   readonly chosen?: boolean | undefined
+  /** Whether cells are written as text, so that a column of an inferred type takes any value. */
+  readonly isText?: boolean | undefined
   /** Whether a null field without a column is left out of `_rest`. */
   readonly omitsNulls?: boolean | undefined
   /** Whether Kafka Connect envelopes are decoded, so that the fields are those of their payloads. */
@@ -170,7 +176,7 @@ export function checkChosenFields(fields: readonly Column[], place: boolean): vo
  * colon or outer spaces must be in double quotes, as in JSON. Errors: INVALID_CONFIG.
  * @param defaultType the type of a field that names none.
  */
-export function parseFields(text: string, defaultType: ColumnType = 'string'): Column[] {
+export function parseFields(text: string, defaultType: ColumnType = 'auto'): Column[] {
   const fields = splitFieldList(text)
   if (typeof fields === 'string') throw invalidSchema(fields)
   return fields.map(({ name, type }) => ({ name, ...parseType(type ?? defaultType) }))

@@ -37,7 +37,7 @@ export class CsvEncoder implements RecordEncoder {
     { withHeader, spreadsheet, decoder }: CsvOptions,
   ) {
     this.#out = new ChunkBuffer(target)
-    this.#shaper = new RowShaper(schema, topicPartition, undefined, decoder)
+    this.#shaper = new RowShaper({ ...schema, isText: true }, topicPartition, undefined, decoder)
     this.#forSpreadsheet = spreadsheet === true
     this.#protect = cellProtection(spreadsheet)
     if (!withHeader) return

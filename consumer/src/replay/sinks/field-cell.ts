@@ -2,6 +2,7 @@
 import { bytesAsJson, isText } from '@stratalog/proto'
 import { doubleOf, int64Of, rawNumberText } from '@stratalog/proto/exact-json'
 import { TIME_UNITS, type TimeUnit } from '@stratalog/proto/field-types'
+import { isQuotedNumber } from '@stratalog/proto/json-text'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'
 import { epochInstant, type FineInstant, parseInstant } from './instant.ts'
@@ -69,7 +70,8 @@ function stringCell(value: unknown): string | undefined {
 }
 
 function numberCell<T extends Cell>(value: unknown, convert: (value: number | string) => T | null): T | undefined {
-  const number = typeof value === 'number' ? value : rawNumberText(value)
+  const isNumber = typeof value === 'number' || (typeof value === 'string' && isQuotedNumber(value))
+  const number = isNumber ? value : rawNumberText(value)
   return number === null ? undefined : (convert(number) ?? undefined)
 }
 

@@ -5,6 +5,7 @@
  */
 import type { JsonMember } from '@stratalog/proto'
 import { ownField, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
+import { isMissingNumber } from '@stratalog/proto/json-text'
 import { type DataObject, getOwn, type StructType, toJsonText, UNKNOWN_FIELDS } from '@stratalog/registry'
 import { ConversionReport, type Convert } from '../columnar/conversion.ts'
 import { jsonConverter } from '../columnar/convert-json.ts'
@@ -17,7 +18,8 @@ import { duplicateMembers } from './duplicate-members.ts'
 import { type Cell, describeMismatch, fieldCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
 import { fitsNanoseconds, fractionDigitCountOf, type Instant, truncateInstant } from './instant.ts'
-import type { MisfitLog } from './misfits.ts'
+import type { MisfitLog, MisfitReason } from './misfits.ts'
+import { isNumeric } from './schema-inference.ts'
 import { isPath, mapSchema, type SchemaMapping } from './schema-mapping.ts'
 
 type JsonObject = Readonly<Record<string, unknown>>
@@ -26,6 +28,9 @@ interface FieldColumn {
   readonly column: Column
   /** The column's index in the row. */
   readonly index: number
+  /** Whether the user has given its type, and so accepts that other values are only in `_rest`. */
+  readonly isDeclared: boolean
+  readonly takesText: boolean
   /** The name or path of its field. */
   readonly name: string
   readonly readJson: (object: JsonObject) => unknown
@@ -42,6 +47,8 @@ export class FieldShaper {
   readonly overflow: Map<string, readonly string[]> = new Map()
   /** Chosen fields that no record has had so far. */
   readonly absentFields: Set<string>
+  /** Describes the first value of the last record that an inferred type has turned into null, rounded or made text. */
+  loss: (() => string) | null = null
   readonly #row: Cell[]
   readonly #misfits: MisfitLog
   readonly #isChosen: boolean
@@ -72,9 +79,12 @@ export class FieldShaper {
     this.#isChosen = isChosen
     this.#fields = columns.map((column, position) => {
       const name = column.field ?? column.name
+      const isDeclared = !(column.isInferred ?? (!isChosen || column.type === 'auto'))
       return {
         column,
         index: row.length - columns.length + position,
+        isDeclared,
+        takesText: schema.isText === true && !isDeclared,
         name,
         readJson: jsonReader(column, name, isChosen),
         role: isChosen ? ROLES.get(name) : column.role,
@@ -107,7 +117,8 @@ export class FieldShaper {
       }
       if (value === undefined || value === null) this.#row[field.index] = null
       else if (field.convertJson === null) this.#storeJson(field, value)
-      else if (!this.#storeConverted(field, field.convertJson, value)) this.#addLoss(field, JSON.stringify(value))
+      else if (!this.#storeConverted(field, field.convertJson, value))
+        this.#addLoss(field, value, JSON.stringify(value))
     }
     const names = this.#isChosen ? [] : Object.keys(object)
     if (names.length !== presentCount || this.#hasPaths) {
@@ -131,7 +142,7 @@ export class FieldShaper {
       if (value === undefined || value === null) this.#row[field.index] = null
       else if (source.convert === null) this.#storeJson(field, parseVerbatim(toJsonText(source.type, value, 'plain')))
       else if (!this.#storeConverted(field, source.convert, value)) {
-        this.#addLoss(field, toJsonText(source.type, value, 'plain'))
+        this.#addLoss(field, value, toJsonText(source.type, value, 'plain'))
       }
     }
     for (const field of fieldsWithoutColumn) {
@@ -157,6 +168,7 @@ export class FieldShaper {
 
   #begin(offset: number, schemaId: number | null): void {
     this.#offset = offset
+    this.loss = null
     this.#report.beginRow(schemaId)
     if (this.overflow.size > 0) this.overflow.clear()
   }
@@ -167,21 +179,35 @@ export class FieldShaper {
     return this.#mappings.get(type)!
   }
 
-  #storeJson({ column, index, name }: FieldColumn, value: unknown): void {
-    const exactCell = fieldCell(column.type, value, column.unit)
+  #storeJson(field: FieldColumn, value: unknown): void {
+    const { column, index, isDeclared } = field
+    const exactCell =
+      fieldCell(column.type, value, column.unit) ?? (field.takesText ? fieldCell('string', value) : undefined)
     const cell = exactCell === undefined ? nearestDouble(column, value) : withPrecision(column, exactCell)
     this.#row[index] = cell ?? null
-    if (cell !== undefined && cell === exactCell) return
-    // A declared double rounds fractions.
-    if (cell !== undefined && column.type === 'double' && this.#isChosen && !/^-?\d+$/.test(JSON.stringify(value)))
+    if (cell !== undefined && cell === exactCell) {
+      if (column.isUndecided && isNumber(value))
+        this.#addMisfit(field, 'type', value, () => describeMismatch(column, value))
       return
-    this.#addMismatch(column, name, value, cell !== undefined)
+    }
+    // A declared double rounds fractions.
+    if (cell !== undefined && column.type === 'double' && isDeclared && !/^-?\d+$/.test(JSON.stringify(value))) return
+    this.#addMisfit(field, cell === undefined ? 'type' : 'precision', value, () => describeMismatch(column, value))
   }
 
-  #addMismatch(column: Column, name: string, value: unknown, isTruncated: boolean): void {
-    const detail = (): string => describeMismatch(column, value)
-    this.#misfits.add(isTruncated ? 'precision' : 'type', name, this.#offset, detail)
-    this.#addOverflow(name, [JSON.stringify(value)], () => `field ${name} is ${detail()}`)
+  #addMisfit(
+    { column, name, isDeclared }: FieldColumn,
+    reason: MisfitReason,
+    value: unknown,
+    detail: () => string,
+    text = JSON.stringify(value),
+  ): void {
+    const isPlaceholder =
+      typeof value === 'string' && isNumeric(column.dataType?.kind ?? column.type) && isMissingNumber(value)
+    const describe = (): string => `field ${column.dataType === undefined ? `${name} is ` : ''}${detail()}`
+    this.#misfits.add(isPlaceholder ? 'placeholder' : reason, name, this.#offset, detail)
+    this.#addOverflow(name, [text], describe)
+    if (!isDeclared && !isPlaceholder && reason !== 'no-column') this.loss ??= describe
   }
 
   /** Returns whether the cell holds the whole value. */
@@ -198,10 +224,9 @@ export class FieldShaper {
   }
 
   /** Records the loss of the last conversion. */
-  #addLoss({ name }: FieldColumn, text: string): void {
+  #addLoss(field: FieldColumn, value: unknown, text: string): void {
     const { reason, detail } = this.#report.loss!
-    this.#misfits.add(reason, name, this.#offset, () => detail)
-    this.#addOverflow(name, [text], () => `field ${detail}`)
+    this.#addMisfit(field, reason, value, () => detail, text)
   }
 
   #addUnknown(
@@ -231,6 +256,10 @@ export class FieldShaper {
   #beginsChosenField(name: string): boolean {
     return this.#fieldNames.has(name) || [...this.#fieldNames].some((field) => field.startsWith(`${name}.`))
   }
+}
+
+function isNumber(value: unknown): boolean {
+  return typeof value === 'number' || rawNumberText(value) !== null
 }
 
 function jsonReader(column: Column, name: string, isChosen: boolean): FieldColumn['readJson'] {

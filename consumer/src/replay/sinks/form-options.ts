@@ -15,8 +15,8 @@ export interface FormOptions {
    */
   readonly columns?: ColumnsMode | 'auto' | undefined
   /**
-   * The fields to write in `json` mode, in order; `a.b` is a nested field. Default: all fields found in a sample of the
-   * records, and in their schemas.
+   * The fields to write in `json` mode, in order; `a.b` is a nested field. Default: all fields of the records and of
+   * their schemas. With a field named `*`, all are written, and the others declare types.
    */
   readonly fields?: readonly Column[] | undefined
   /**

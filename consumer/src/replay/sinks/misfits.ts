@@ -9,6 +9,7 @@ import type { TopicPartition } from '@stratalog/proto'
  * - `no-column`: the field has no column, because none of the records sampled to infer the columns had it, or
  *   because the schema of its Protobuf message lacks it;
  * - `type`: the column's type does not hold the value;
+ * - `placeholder`: a numeric column is null for a text such as `n/a`;
  * - `precision`: a time or a number has more digits than its column, so it is stored rounded;
  * - `no-object`: the value is not a JSON object, so that it has no fields;
  * - `repeated`: the field's name, or a name inside the field, occurs more than once, and only the last value is stored;
@@ -22,6 +23,7 @@ import type { TopicPartition } from '@stratalog/proto'
 export type MisfitReason =
   | 'no-column'
   | 'type'
+  | 'placeholder'
   | 'precision'
   | 'no-object'
   | 'repeated'

@@ -145,7 +145,7 @@ export class RowShaper {
     if (this.#schema.rest !== true) return this.#fields.overflowReason
     const { overflow } = this.#fields
     this.row[this.#firstFieldIndex - 1] = overflow.size === 0 ? null : restColumnText(overflow)
-    return null
+    return this.#fields.loss?.() ?? null
   }
 
   /** A tombstone is not reported, because it has no fields. The text `null` distinguishes it from an empty object. */

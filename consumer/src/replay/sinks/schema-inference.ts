@@ -1,12 +1,16 @@
 /**
- * Infers columns from a sample of JSON objects. Each field gets the narrowest type that holds all its values exactly:
+ * Infers columns from JSON objects. Each field gets the narrowest type that holds all its values exactly:
  * - `double` for a mix of integers and other numbers, unless a double would lose digits;
  * - `json` for arrays and objects;
  * - `string` for any other mix, and for fields that are always null.
+ *
+ * Among numbers, a string such as `"12"` is a number, and a placeholder such as `"n/a"` is null.
  */
 
+import { StratalogError } from '@stratalog/proto'
 import { doubleOf, int64Of, isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
-import { isMissingNumber } from '@stratalog/proto/json-text'
+import { isMissingNumber, isMostlyNumeric, isQuotedNumber } from '@stratalog/proto/json-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { Column, ColumnType } from './columns.ts'
 
 /**
@@ -18,69 +22,101 @@ export const INFERRED_FIELDS_MAX = 1_000
 const SMALL_SAMPLE_COUNT = 10_000
 const ID_NAME = /(?:^|[^a-zA-Z])(?:id|ID|Id)$|[a-z](?:Id|ID)$/
 
-export interface InferenceOptions {
-  /** Whether later records must fit too, so that a small sample does not show an integer field. */
-  readonly expectsMore?: boolean | undefined
-  /** Whether the output has numeric columns. Texts such as `n/a` among numbers then go to `_rest`. */
-  readonly isTyped?: boolean
+export interface InferredField {
+  readonly name: string
+  readonly type: ColumnType
+  /** The type that it has among numbers; null if it has only nulls and placeholders. */
+  readonly numericType: ColumnType | null
+  /** Whether it has a number that a double cannot represent exactly. */
+  readonly exceedsDouble: boolean
+  /** Whether most of its values are numbers, but no numeric type holds all. */
+  readonly isAmbiguous: boolean
+}
+
+class FieldValues {
+  #type: ColumnType | null = null
+  #numericType: ColumnType | null = null
+  #exceedsDouble = false
+  #numberCount = 0
+  #quotedCount = 0
+  #valueCount = 0
+
+  add(value: unknown): void {
+    if (value === null) return
+    const isText = typeof value === 'string'
+    const number = typeof value === 'number' ? value : isText && isQuotedNumber(value) ? value : rawNumberText(value)
+    const type = number === null ? typeOf(value) : numberTypeOf(number)
+    this.#type = commonType(this.#type, isText ? 'string' : type, false)
+    if (isText && isMissingNumber(value)) return
+    this.#exceedsDouble ||= number !== null && doubleOf(number) === null
+    this.#numericType = commonType(this.#numericType, type, this.#exceedsDouble)
+    this.#valueCount++
+    if (number === null) return
+    if (isText) this.#quotedCount++
+    else this.#numberCount++
+  }
+
+  describe(name: string): InferredField {
+    const numericType = this.#numericType
+    const hasNumbers = this.#numberCount > 0
+    const type = (hasNumbers ? numericType : this.#type) ?? 'string'
+    const isAmbiguous =
+      hasNumbers && type === 'string' && isMostlyNumeric(this.#numberCount + this.#quotedCount, this.#valueCount)
+    return { name, type, numericType, exceedsDouble: this.#exceedsDouble, isAmbiguous }
+  }
 }
 
 export class SchemaInference {
-  /** Type of each field, in the order in which the fields appeared; null = only null values so far. */
-  readonly #types = new Map<string, ColumnType | null>()
-  /** Fields that had a number that a double cannot represent exactly. */
-  readonly #fieldsExceedingDouble = new Set<string>()
-  /** The types that the fields have without texts such as `n/a`. */
-  readonly #typesOfPresent = new Map<string, ColumnType>()
+  /** In the order in which the fields appeared. */
+  readonly #fields = new Map<string, FieldValues>()
   objectCount = 0
-  /** The number of sampled values that are not JSON objects. */
-  nonObjectCount = 0
 
   /** @param value parsed JSON, or undefined if the value is not JSON. */
   add(value: unknown): void {
-    if (!isJsonObject(value)) {
-      this.nonObjectCount++
-      return
-    }
+    if (!isJsonObject(value)) return
     this.objectCount++
     for (const name of Object.keys(value)) {
-      const previousType = this.#types.get(name)
-      if (previousType === undefined && this.#types.size === INFERRED_FIELDS_MAX) continue
-      const field = value[name]
-      const number = rawNumberText(field)
-      if (number !== null && doubleOf(number) === null) this.#fieldsExceedingDouble.add(name)
-      if (field === null) this.#types.set(name, previousType ?? null)
-      else this.#types.set(name, commonType(previousType ?? null, typeOf(field), this.#fieldsExceedingDouble.has(name)))
-      if (field === null || (typeof field === 'string' && isMissingNumber(field))) continue
-      const previous = this.#typesOfPresent.get(name) ?? null
-      this.#typesOfPresent.set(name, commonType(previous, typeOf(field), this.#fieldsExceedingDouble.has(name)))
+      if (!this.#fields.has(name) && this.#fields.size < INFERRED_FIELDS_MAX) this.#fields.set(name, new FieldValues())
+      this.#fields.get(name)?.add(value[name])
     }
   }
 
-  hasOnlyMissingNumbers(name: string): boolean {
-    return !this.#typesOfPresent.has(name)
+  fields(): InferredField[] {
+    return Array.from(this.#fields, ([name, values]) => values.describe(name))
   }
 
-  exceedsDouble(name: string): boolean {
-    return this.#fieldsExceedingDouble.has(name)
-  }
-
-  fields({ expectsMore = false, isTyped = false }: InferenceOptions = {}): Column[] {
-    const mayGetFraction = (name: string): boolean =>
-      expectsMore && this.objectCount < SMALL_SAMPLE_COUNT && !ID_NAME.test(name) && !this.exceedsDouble(name)
-    return [...this.#types].map(([name, common]) => {
-      const present = this.#typesOfPresent.get(name)
-      const type = isTyped && (present === 'int64' || present === 'double') ? present : (common ?? 'string')
-      return { name, type: type === 'int64' && mayGetFraction(name) ? 'double' : type }
-    })
+  /**
+   * Returns a field's column in an export. A small sample of an append does not show that a field has only integers.
+   * Errors: INVALID_CONFIG if the field is ambiguous.
+   */
+  columnOf(
+    { name, type, numericType, exceedsDouble, isAmbiguous }: InferredField,
+    { isColumnar, isAppend }: { readonly isColumnar: boolean; readonly isAppend?: boolean | undefined },
+  ): Column {
+    if (!isColumnar) return { name, type }
+    if (isAmbiguous) throw ambiguousField(name)
+    if (type === 'string' && numericType !== 'string') return { name, type, isUndecided: true }
+    const mayGetFraction = isAppend && this.objectCount < SMALL_SAMPLE_COUNT && !ID_NAME.test(name) && !exceedsDouble
+    return { name, type: type === 'int64' && mayGetFraction ? 'double' : type }
   }
 }
 
+export function isNumeric(type: string | null): boolean {
+  return type === 'int64' || type === 'double'
+}
+
+function ambiguousField(name: string): StratalogError {
+  const declare = (type: string): string => `--fields ${shellQuote(`*,${JSON.stringify(name)}:${type}`)}`
+  const message = `most values of the field ${JSON.stringify(name)} are numbers, but no numeric type holds all of them`
+  const hint = `Declare its type. ${declare('double')} moves the other values to _rest, and ${declare('string')} keeps all as text.`
+  return new StratalogError('INVALID_CONFIG', message, { hint, metadata: { field: name } })
+}
+
 function typeOf(value: unknown): ColumnType {
-  if (typeof value === 'string') return 'string'
-  if (typeof value === 'boolean') return 'boolean'
-  const number = typeof value === 'number' ? value : rawNumberText(value)
-  if (number === null) return 'json'
+  return typeof value === 'string' ? 'string' : typeof value === 'boolean' ? 'boolean' : 'json'
+}
+
+function numberTypeOf(number: number | string): ColumnType {
   // A number that was written with a decimal point or an exponent is not treated as an integer.
   if (typeof number === 'number' ? Number.isSafeInteger(number) : /^-?\d+$/.test(number)) {
     return int64Of(number) === null ? 'string' : 'int64'
@@ -90,6 +126,5 @@ function typeOf(value: unknown): ColumnType {
 
 function commonType(previousType: ColumnType | null, type: ColumnType, exceedsDouble: boolean): ColumnType {
   if (previousType === null || previousType === type) return type
-  const isNumeric = (each: ColumnType): boolean => each === 'int64' || each === 'double'
   return isNumeric(previousType) && isNumeric(type) && !exceedsDouble ? 'double' : 'string'
 }

@@ -20,8 +20,8 @@ export interface SchemaMapping {
 }
 
 /** Only chosen and declared fields can be paths. Inferred ones are always top-level keys. */
-export function isPath({ dataType }: Column, isChosen: boolean): boolean {
-  return isChosen || (dataType !== undefined && 'isDeclared' in dataType)
+export function isPath({ dataType, isInferred }: Column, isChosen: boolean): boolean {
+  return isChosen || isInferred === false || (dataType !== undefined && 'isDeclared' in dataType)
 }
 
 export function mapSchema(

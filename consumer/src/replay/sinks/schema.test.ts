@@ -30,6 +30,9 @@ test('each field gets the narrowest type that holds its values, in order of firs
   assert.deepEqual(Object.keys(inferred(first, '{"z":1,"i":2}')), ['i', 'd', 's', 'b', 'l', 'o', 'n', 'z'])
   assert.deepEqual(inferred('{"a":1}', '{"a":1.5}', '{"a":null}'), { a: 'double' })
   assert.deepEqual(inferred('{"a":1}', '{"a":"x"}'), { a: 'string' })
+  assert.deepEqual(inferred('{"a":"1.50"}', '{"a":"n/a"}', '{"a":2}'), { a: 'double' })
+  assert.deepEqual(inferred('{"a":"1"}', '{"a":"2"}'), { a: 'string' })
+  assert.deepEqual(inferred('{"a":1}', '{"a":"007"}'), { a: 'string' })
   assert.deepEqual(inferred('{"a":1}', '{"a":"x"}', '{"a":[]}'), { a: 'string' })
   assert.deepEqual(inferred('{"a":5.0}', '{"a":5}'), { a: 'double' }, 'a number with a decimal point is not an integer')
   assert.deepEqual(inferred('{"a":null}', '{"a":"x"}'), { a: 'string' })
@@ -57,13 +60,13 @@ test('field names can be quoted', () => {
   assert.deepEqual(parseFields(' id : int64 ,"a,b: \\"c\\"":double, name'), [
     { name: 'id', type: 'int64' },
     { name: 'a,b: "c"', type: 'double' },
-    { name: 'name', type: 'string' },
+    { name: 'name', type: 'auto' },
   ])
   assert.throws(() => parseFields('a,"b'), { code: 'INVALID_CONFIG' })
 })
 
 test('a number keeps its source text if its column type would change it', () => {
-  const fields = parseFields('s,j:json,d:double,i:int64')
+  const fields = parseFields('s:string,j:json,d:double,i:int64')
   const { row, reason } = shape(fields, '{"s":1.10,"j":[1.10,-0,1E5,0.1234567890123456789],"d":1.10,"i":5e3}')
   assert.deepEqual([row, reason], [['1.10', '[1.10,-0,1E5,0.1234567890123456789]', 1.1, 5_000], null])
   assert.deepEqual(shape(fields, '{"s":true,"d":0.10000000000000001}').row, ['true', null, 0.1, null])
@@ -72,10 +75,13 @@ test('a number keeps its source text if its column type would change it', () => 
 })
 
 test('data that fits no column goes to _rest, and is reported with its count and first position', () => {
-  const shaper = new RowShaper({ mode: 'json', fields: parseFields('a:int64,b'), place: true, rest: true }, PLACE)
+  const shaper = new RowShaper(
+    { mode: 'json', fields: parseFields('a:int64,b:string'), place: true, rest: true },
+    PLACE,
+  )
   const values = ['{"a":1,"b":2}', '{"a":"x","late":[1.10]}', null, 'text', '{"a":1.5}', Buffer.from([0xff])]
   const rows = values.map((value, offset) => {
-    assert.equal(shaper.shape(record({ offset, value })), null)
+    assert.equal(shaper.shape(record({ offset, value })) !== null, [1, 4].includes(offset), 'a null is a loss')
     return shaper.row.slice(5)
   })
   assert.deepEqual(rows, [
@@ -156,7 +162,7 @@ test('data that fits no column is reported with the reason', () => {
     ['[1]', /not an object/],
     ['5', /not an object/],
     ['{"a":1.5}', /field a is 1.5, the column is int64/],
-    ['{"a":"1"}', /field a is "1"/],
+    ['{"a":"01"}', /field a is "01"/],
     ['{"b":0}', /field b is 0, the column is boolean/],
     ['{"a":1,"extra":2}', /field extra is not in the schema/],
     ['{"t":"yesterday"}', /field t/],
@@ -180,8 +186,11 @@ test('times with a space, a fraction or a short zone are parsed correctly', () =
 })
 
 test('all values of a duplicate JSON key are kept', () => {
-  const fields = parseFields('a:int64,b:json,c')
-  const shaper = new RowShaper({ mode: 'json', fields, place: true, rest: true }, PLACE)
+  const fields = parseFields('a:int64,b:json,c:string')
+  const shaper = new RowShaper(
+    { mode: 'json', fields: fields.map((field) => ({ ...field, isInferred: false })), place: true, rest: true },
+    PLACE,
+  )
   const rest = (value: string): unknown => {
     assert.equal(shaper.shape(record({ value })), null)
     return shaper.row[5]
@@ -201,7 +210,7 @@ test('all values of a duplicate JSON key are kept', () => {
     ],
   )
   assert.match(shape(fields, '{"a":1,"a":2}').reason ?? '', /field a, or a name inside it, occurs more than once/)
-  const chosen = new RowShaper({ mode: 'json', fields: parseFields('c'), place: false, chosen: true }, PLACE)
+  const chosen = new RowShaper({ mode: 'json', fields: parseFields('c:string'), place: false, chosen: true }, PLACE)
   assert.equal(chosen.shape(record({ value: '{"a":1,"a":2,"c":"x"}' })), null)
 })
 
@@ -221,7 +230,7 @@ test('inherited properties are not fields', () => {
 })
 
 test('position columns come first, and headers are JSON', () => {
-  const schema: OutputSchema = { mode: 'json', fields: parseFields('a'), place: true }
+  const schema: OutputSchema = { mode: 'json', fields: parseFields('a:string'), place: true }
   const shaper = new RowShaper(schema, PLACE)
   const headers = [
     { key: 'h', value: Buffer.from('v') },
@@ -243,7 +252,7 @@ test('an invalid schema is rejected, naming the column', () => {
     () =>
       checkSchema({ mode: 'json', fields, place })
   assert.throws(check(parseFields('a:int64,a:string')), { code: 'INVALID_CONFIG', message: /two columns a/ })
-  assert.throws(check(parseFields('_offset')), { code: 'INVALID_CONFIG', message: /two columns _offset/ })
+  assert.throws(check(parseFields('_offset:string')), { code: 'INVALID_CONFIG', message: /two columns _offset/ })
   assert.throws(check(parseFields('a:number')), { code: 'INVALID_CONFIG', message: /column a has the type number/ })
   assert.throws(check(parseFields('')), { code: 'INVALID_CONFIG', message: /no name/ })
   assert.throws(check([], false), { code: 'INVALID_CONFIG', message: /no columns/ })

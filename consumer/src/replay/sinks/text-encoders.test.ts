@@ -133,7 +133,7 @@ test('CSV has fields of JSON values, bytes as base64, and no second header in a 
 })
 
 test('CSV for a spreadsheet preserves text and digits, and keeps numbers numeric', () => {
-  const schema: OutputSchema = { mode: 'json', fields: parseFields('t,n:double,i:int64'), place: false }
+  const schema: OutputSchema = { mode: 'json', fields: parseFields('t:string,n:double,i:int64'), place: false }
   const texts = [
     '=1+1',
     '+49 170',
@@ -175,7 +175,7 @@ test('CSV for a spreadsheet preserves text and digits, and keeps numbers numeric
 })
 
 test('a CSV line is never empty, because most readers would skip it', () => {
-  const schema: OutputSchema = { mode: 'json', fields: parseFields('a'), place: false }
+  const schema: OutputSchema = { mode: 'json', fields: parseFields('a:string'), place: false }
   const { bytes: written } = encodeAll(
     (target) => new CsvEncoder(target, schema, CSV_PLACE, EXACT),
     [record({ value: '{}' })],

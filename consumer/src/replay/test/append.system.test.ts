@@ -179,6 +179,45 @@ test('the first rows determine the columns, and later values that do not fit go 
   )
 })
 
+test('a value that the columns of earlier runs do not hold makes the export incomplete', async () => {
+  for (const late of [{ id: 0.5 }, { note: 5 }]) {
+    const it = await Fixture.create()
+    await it.produce(1, 0, { note: null, price: 1.5 })
+    await it.run()
+    await it.produce(1, 0, { note: 'text', price: 'n/a' })
+    assert.equal((await it.run()).isComplete, true)
+    await it.produce(1, 0, late)
+    assert.equal((await it.run()).isComplete, false)
+  }
+})
+
+test('an export is written again if its sample has given the wrong columns', async () => {
+  const it = await Fixture.create()
+  // These records fill the sample.
+  const early = { value: JSON.stringify({ price: 5, tax: null, text: 'x'.repeat(500_000) }), timestamp: 1 }
+  const late = { value: '{"price":19.99,"tax":2,"note":"new"}', timestamp: 1 }
+  await produceRaw(client, { topic: it.topic, partition: 0, batches: [...Array(70).fill([early]), [late]] })
+  const chosen = { format: 'parquet', fields: parseFields('price,tax,note', 'auto') } as const
+  for (const options of [{}, { form: chosen }]) {
+    rmSync(it.dir, { recursive: true, force: true })
+    const { isComplete, misfits } = await it.run({ append: false, plan: { splitBytes: 2 ** 30 }, ...options })
+    assert.deepEqual([isComplete, misfits], [true, []])
+    assert.partialDeepStrictEqual((await it.rows()).at(-1), { price: 19.99, tax: 2n, note: 'new' })
+  }
+})
+
+test('words among numbers need a declared type', async () => {
+  const it = await Fixture.create()
+  for (const rating of [9, '100', 'no reviews']) await it.produce(1, 0, { rating })
+  await assert.rejects(it.run(), { code: 'INVALID_CONFIG', message: /"rating" are numbers/, hint: /--fields/ })
+  const { isComplete } = await it.run({ form: { format: 'parquet', fields: parseFields('*,rating:double', 'auto') } })
+  assert.deepEqual([isComplete, it.columns()], [true, ['id:INT64,rating:DOUBLE']])
+  assert.deepEqual(
+    (await it.rows()).map(({ rating }) => rating),
+    [9, 100, null],
+  )
+})
+
 test('an empty range has the columns of the chosen fields, of other records, or of the registered schema', async () => {
   const columnsOf = async (it: Fixture, options: RunOptions): Promise<string[]> => {
     rmSync(it.dir, { recursive: true, force: true })

@@ -229,7 +229,7 @@ test('Kafka Connect envelopes get typed columns, unless the export addresses the
     } as const
     const { bytes } = await exportRecords(schemas, records, {
       format: 'csv',
-      fields: parseFields(path),
+      fields: parseFields(path, 'string'),
       place: false,
       filter,
     })

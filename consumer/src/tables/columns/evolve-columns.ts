@@ -11,9 +11,11 @@ import {
   sourceOf,
   type TableField,
   type TableStruct,
+  type TableType,
 } from '../../replay/columnar/table-type.ts'
 import type { VersionOrders } from '../../replay/columnar/version-order.ts'
 import { mergeRows, NO_COLUMNS } from '../../replay/schemas/row-types.ts'
+import { type InferredField, isNumeric } from '../../replay/sinks/schema-inference.ts'
 import { ColumnEditor, type Evolution } from './column-editor.ts'
 import { recordStructOf } from './iceberg-types.ts'
 import { isBuiltIn, type TableColumns } from './table-columns.ts'
@@ -26,10 +28,7 @@ export interface Observation {
   readonly schemaIds?: readonly number[]
   readonly orders?: VersionOrders
   /** The fields of plain JSON objects. */
-  readonly inferred: readonly (TableField & {
-    readonly exceedsDouble: boolean
-    readonly hasOnlyMissingNumbers: boolean
-  })[]
+  readonly inferred: readonly InferredField[]
   readonly findings: Findings
   /** The type for values that are not objects; null if there are too few of them. */
   readonly wholeValue: 'string' | 'binary' | null
@@ -46,15 +45,16 @@ export function evolveColumns(before: TableColumns, committedId: number, observa
     fields.flatMap((field, index) => (field.role === undefined ? [[sourceOf(field), index]] : [])),
   )
   const added = new Set<string>()
-  for (const { name, type: observed, exceedsDouble, hasOnlyMissingNumbers } of inferred) {
+  for (const { name, type: kind, numericType, exceedsDouble } of inferred) {
     const index = indexes.get(name)
     const field = fields[index ?? -1]
     if (field === undefined) {
       added.add(name)
-      fields.push({ name, type: observed })
-    } else if (isInferred(field) && !(hasOnlyMissingNumbers && ['int64', 'double'].includes(field.type.kind))) {
+      fields.push({ name, type: { kind } as TableType })
+    } else if (isInferred(field)) {
       // A guess from plain JSON never overrides a schema or a declaration.
-      const type = mergeTypes(field.type, observed, 'text')
+      const observed = isNumeric(field.type.kind) ? (numericType ?? field.type.kind) : kind
+      const type = mergeTypes(field.type, { kind: observed } as TableType, 'text')
       fields[index!] = { ...field, type: type.kind === 'double' && exceedsDouble ? STRING_TYPE : type }
     }
   }

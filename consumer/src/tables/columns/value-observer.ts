@@ -3,7 +3,7 @@ import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
 import { type DataType, subjectOf } from '@stratalog/registry'
 import { withVersionOrder } from '../../replay/columnar/derive-type.ts'
 import { FindingsCollector } from '../../replay/columnar/findings.ts'
-import type { TableStruct, TableType } from '../../replay/columnar/table-type.ts'
+import type { TableStruct } from '../../replay/columnar/table-type.ts'
 import { idsSpannedBy, inVersionOrder, type VersionOrders } from '../../replay/columnar/version-order.ts'
 import type { DecodedPart } from '../../replay/schemas/decoded-part.ts'
 import { mergeRows, NO_COLUMNS, rowColumnsOf, schemaIdOf, turnsIntoText } from '../../replay/schemas/row-types.ts'
@@ -139,12 +139,7 @@ export class ValueObserver {
     const { values, nonObjects, printable } = this.#counts
     const wholeValue = printable * 10 >= nonObjects * 9 ? 'string' : 'binary'
     const { schemas, ...versions } = this.schemas.observation
-    const inferred = this.#inference.fields({ isTyped: true }).map(({ name, type }) => ({
-      name,
-      type: { kind: type } as TableType,
-      exceedsDouble: this.#inference.exceedsDouble(name),
-      hasOnlyMissingNumbers: this.#inference.hasOnlyMissingNumbers(name),
-    }))
+    const inferred = this.#inference.fields()
     const hasFields = inferred.length > 0 || schemas.some(({ fields }) => fields.some(({ role }) => role === undefined))
     const needsWholeValue = hasFields ? nonObjects * 10 > values : nonObjects > 0
     return {

@@ -51,7 +51,9 @@ function csvOptions(): Option[] {
       '--column-type <[name=]type>',
       `${COLUMN_TYPES.join(', ')}; without a name, for all other columns (repeatable)`,
     ).argParser(columnTypeArgument),
-    new Option('--decimal-separator <name>', 'the decimal separator of numbers').choices(DECIMAL_SEPARATORS),
+    new Option('--decimal-separator <name>', 'the decimal separator, if the numbers do not show it').choices(
+      DECIMAL_SEPARATORS,
+    ),
     new Option('--allow-ragged-rows', 'accept rows with missing cells, or with extra empty ones'),
     new Option('--spreadsheet', 'remove the apostrophes that protect cells in a spreadsheet'),
     new Option('--no-spreadsheet', 'keep those apostrophes'),

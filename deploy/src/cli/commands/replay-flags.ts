@@ -134,7 +134,7 @@ export const OUTPUT_FLAGS = {
   ),
   fields: text(
     '--fields <name:type,...>',
-    'only these fields, in this order; a.b is a nested field; types: auto (default) boolean int32 int64 double string json timestamp timestamp(3|6|9)',
+    'only these fields, in this order; a.b is a nested field, * all others; types: auto (default) boolean int32 int64 double string json timestamp timestamp(3|6|9)',
   ),
   metadataColumns: toggle(
     '--no-metadata-columns',

@@ -12,7 +12,7 @@ import type {
   ReplaySummary,
 } from '@stratalog/consumer'
 import { formatCount, joinFirst, pluralize, topicPartitionKey } from '@stratalog/proto'
-import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { UNKNOWN_FIELDS } from '@stratalog/registry'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -22,7 +22,8 @@ import { type Column, leftColumn, renderTable, rightColumn } from '../output/tab
 import type { ReplayCommandOptions } from './replay-request.ts'
 
 const LISTED_PARTITION_COUNT_MAX = 5
-const TABLE_HINT = 'or use a table, which adds columns as the records change: docs/tables.md'
+const COLUMNS_HINT =
+  "start a new export, in which --fields '*,NAME:TYPE' declares a type, or use a table, whose columns follow the records: docs/tables.md"
 
 /** Maximum number of offset gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20
@@ -33,6 +34,7 @@ const LINES_MAX = 10
 const MISFIT_TEXT: Readonly<Record<MisfitReason, string>> = {
   'no-column': 'without a column',
   type: 'not of its type',
+  placeholder: 'with a placeholder for a number',
   precision: 'rounded to the precision of the column',
   'no-object': 'not of type JSON object',
   repeated: 'with a duplicate name',
@@ -140,6 +142,13 @@ export function misfitWarnings(summary: ReplaySummary): Warning[] {
   return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
 }
 
+/** Describes the records that did not fit the columns, for the error of an incomplete output. */
+export function describeRejects({ rejectedCount, misfits }: ReplaySummary): { message: string; hint: string } {
+  const field = misfits.find(({ reason }) => reason === 'type' || reason === 'precision')?.field
+  const example = field ? `, such as ${JSON.stringify(field)}` : ''
+  return { message: `${pluralize(rejectedCount, 'record')} did not fit the columns${example}`, hint: COLUMNS_HINT }
+}
+
 /** Whether other columns would hold the values. An append reports these as warnings rather than in the summary. */
 export function needsOtherColumns(misfit: Misfit): boolean {
   return ['type', 'precision', 'no-column'].includes(misfit.reason) && !hasUnknownFields(misfit)
@@ -232,9 +241,7 @@ export function appendWarnings(summary: ReplaySummary, { partition, plan }: Repl
   if (summary.total === undefined) return []
   const misfits = summary.misfits.filter(needsOtherColumns)
   // The lines are in the order of the misfits, and the last may stand for all further ones.
-  const warnings = misfitLines({ ...summary, misfits }).map((message, index) =>
-    misfitWarning(misfits[index]!, message, summary),
-  )
+  const warnings = misfitLines({ ...summary, misfits }).map((message, index) => misfitWarning(misfits[index]!, message))
   const topics = new Set(summary.topics.map(({ topic }) => topic))
   const absent = unreadPartitions(summary).filter(({ topic }) => topics.has(topic))
   if (absent.length === 0 || partition !== undefined || plan !== undefined) return warnings
@@ -243,31 +250,8 @@ export function appendWarnings(summary: ReplaySummary, { partition, plan }: Repl
   return [...warnings, { code: 'PARTITIONS_NOT_READ', message, hint }]
 }
 
-function misfitWarning(misfit: Misfit, message: string, { form }: ReplaySummary): Warning {
-  const prefix = 'an append keeps the columns of the export; start a new export in another directory'
-  if (misfit.reason === 'no-column') {
-    return { code: 'FIELD_WITHOUT_COLUMN', message, hint: `${prefix} to get a column for it, ${TABLE_HINT}` }
-  }
-  const name = misfit.field ?? 'NAME'
-  if (form?.schema.fields.some((column) => (column.field ?? column.name) === name && column.dataType !== undefined)) {
-    return {
-      code: 'VALUES_DO_NOT_FIT',
-      message,
-      hint: `${prefix}, which gets the types of all versions, ${TABLE_HINT}`,
-    }
-  }
-  const field = `${/^[\w.-]+$/.test(name) ? name : JSON.stringify(name)}:${suggestedType(misfit)}`
-  const hint = `${prefix} that lists the fields with their types, such as --fields ${shellQuote(field)}, ${TABLE_HINT}`
-  return { code: 'VALUES_DO_NOT_FIT', message, hint }
-}
-
-/** Derives a type from the first value that did not fit, which the detail quotes. */
-function suggestedType({ reason, detail }: Misfit): string {
-  if (reason === 'precision' && detail.includes('timestamp')) return 'timestamp(9)'
-  const [, number] = /(?:^|\s)(-?\d[\d.e+-]*), the column is int/i.exec(detail) ?? []
-  if (number === undefined) return 'string'
-  if (/[.e]/i.test(number)) return 'double'
-  return detail.endsWith('int32') ? 'int64' : 'string'
+function misfitWarning({ reason }: Misfit, message: string): Warning {
+  return { code: reason === 'no-column' ? 'FIELD_WITHOUT_COLUMN' : 'VALUES_DO_NOT_FIT', message, hint: COLUMNS_HINT }
 }
 
 function unreadPartitions({ total, partitions }: ReplaySummary): ExportPartition[] {

@@ -168,7 +168,7 @@ function targetOf({ out, into, partitions, checkpoint, resume }: ReplayCommandOp
 function fieldsOf({ fields, into }: ReplayCommandOptions): FormOptions['fields'] {
   if (fields === undefined) return undefined
   rejectIf(into !== undefined, '--into copies whole records, so --fields cannot be used', OMIT_ONE)
-  return parseFields(fields, 'auto')
+  return parseFields(fields)
 }
 
 function filterOf(options: ReplayCommandOptions): RecordFilter | undefined {

@@ -37,6 +37,7 @@ import { withCliFlags } from './cli-flags.ts'
 import {
   appendWarnings,
   decodeWarnings,
+  describeRejects,
   misfitWarnings,
   progressBarLine,
   renderAppend,
@@ -213,7 +214,9 @@ function printSummary(summary: ReplaySummary, { target }: ReplayRequest, options
 }
 
 /** Creates the error for a replay that has ended with some records missing from the output. */
-function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRequest): CommandError {
+function incompleteError(summary: ReplaySummary, { target }: ReplayRequest): CommandError {
+  const { gaps, rejectedCount } = summary
+  const rejects = rejectedCount === 0 ? null : describeRejects(summary)
   const lost = gaps.filter(({ cause }) => cause === 'corrupt' || cause === 'deleted')
   const missingCount = lost.reduce((sum, gap) => sum + gap.missingCount, 0)
   const [first] = lost
@@ -221,10 +224,14 @@ function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: Rep
     first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
   const parts = [
     ...(missingCount === 0 ? [] : [`${pluralize(missingCount, 'record')} skipped${location}`]),
-    ...(rejectedCount === 0 ? [] : [`${pluralize(rejectedCount, 'record')} did not fit the columns`]),
+    ...(rejects ? [rejects.message] : []),
   ]
   const hint = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
-  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint)
+  return new CommandError(
+    'INCOMPLETE',
+    `the output is incomplete: ${parts.join('; ')}`,
+    rejects ? `${hint}; ${rejects.hint}` : hint,
+  )
 }
 
 /** Creates the error for Ctrl-C. It counts only finished splits as done, because `--resume` rereads the others. */
