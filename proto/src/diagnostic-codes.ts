@@ -137,9 +137,7 @@ export type BackupWarningCode =
 
 /** Warnings of exports, tables and SQL; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type DataWarningCode =
-  | 'COLUMNS_SAMPLED'
   | 'COLUMN_CHANGED'
-  | 'COLUMN_RENAMED'
   | 'ENVELOPE_UNKNOWN'
   | 'FIELD_NOT_FOUND'
   | 'FIELD_WITHOUT_COLUMN'
@@ -149,7 +147,6 @@ export type DataWarningCode =
   | 'KEY_FIELDS_CHANGED'
   | 'NO_TABLES'
   | 'NO_TABLE_WRITER'
-  | 'NUMBERS_AS_TEXT'
   | 'OFFSETS_REUSED'
   | 'PARTITIONS_NOT_READ'
   | 'RECORDS_MISSING'
@@ -175,8 +172,6 @@ export type CommandWarningCode =
   | 'ACL_WITHOUT_EFFECT'
   | 'CARRIAGE_RETURN'
   | 'CERTIFICATE_SHARED'
-  | 'CSV_DECIMAL_SEPARATOR'
-  | 'CSV_MIXED_COLUMN'
   | 'CSV_TITLE_SKIPPED'
   | 'DEFAULT_OF_ONE_BROKER'
   | 'FIELD_IGNORED'

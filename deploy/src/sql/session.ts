@@ -13,6 +13,7 @@ import { findReferences, type TableReference } from './query/references.ts'
 import type { Statement } from './query/statements.ts'
 import { allNodes, parseQuery, type SyntaxNode } from './query/syntax-tree.ts'
 import type { Reporter } from './reporter.ts'
+import { ColumnChecks } from './topics/column-checks.ts'
 import type { ReadRequest, TopicSource } from './topics/topic-data.ts'
 import { TopicViews, WHOLE_TOPIC } from './topics/topic-views.ts'
 
@@ -65,6 +66,8 @@ class Session {
   /** Whether the syntax tree of a statement shows all its references to topics. */
   #isStateless = true
   #mayHaveTables = false
+  /** Of the current statement. */
+  #checks: ColumnChecks | null = null
 
   constructor(options: SessionOptions, scriptWords: ReadonlySet<string>) {
     this.#options = options
@@ -78,6 +81,7 @@ class Session {
     const sql = /^show tables$/i.test(statement.words.join(' ')) ? await showTablesQuery(source) : statement.text
     const query = await parseQuery(this.#engine, statement.queryText)
     if (query === null && !STATELESS_KEYWORDS.includes(statement.keyword)) this.#isStateless = false
+    this.#checks = new ColumnChecks(this.#engine, statement, query)
     const topics = query === null ? new Map() : await this.#findTopics(query)
     const isTransparent = query !== null && this.#isStateless && !hasIndirectReferences(query)
     const pruned =
@@ -94,7 +98,7 @@ class Session {
       reporter.reportRead(report)
       for (const warning of await this.#views.warningsOf(topic, statement.words)) reporter.warn(warning)
     }
-    await this.#views.dropAll()
+    await this.#views.dropAll(!STATELESS_KEYWORDS.includes(statement.keyword))
     this.#mayHaveTables ||= !STATELESS_KEYWORDS.includes(statement.keyword)
   }
 
@@ -202,6 +206,7 @@ class Session {
   }
 
   async #start(sql: string): Promise<DuckDBResult> {
+    await this.#views.check(this.#checks!)
     using _progress = this.#options.reporter.showRunning(() => this.#engine.progress)
     return await this.#engine.start(sql)
   }

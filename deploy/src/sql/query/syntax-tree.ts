@@ -18,6 +18,11 @@ export interface SyntaxNode {
   readonly qualify?: SyntaxNode | null
   readonly modifiers?: readonly SyntaxNode[]
   readonly limit?: SyntaxNode | null
+  readonly orders?: readonly { readonly expression: SyntaxNode }[]
+  readonly node?: SyntaxNode
+  readonly query?: SyntaxNode
+  readonly subquery?: SyntaxNode
+  readonly aliases?: readonly string[]
   // Table references
   readonly catalog_name?: string
   readonly schema_name?: string
@@ -37,6 +42,13 @@ export interface SyntaxNode {
   readonly function_name?: string
   readonly children?: readonly SyntaxNode[]
   readonly child?: SyntaxNode
+  readonly order_bys?: SyntaxNode
+  readonly index?: number
+  readonly lhs?: SyntaxNode
+  readonly expr?: SyntaxNode | null
+  readonly then_expr?: SyntaxNode
+  readonly exclude_list?: readonly unknown[]
+  readonly replace_list?: readonly { readonly key: string; readonly value: SyntaxNode }[]
   readonly cast_type?: { readonly id: string }
   readonly input?: SyntaxNode
   readonly lower?: SyntaxNode

@@ -51,8 +51,6 @@ const SPLIT_BYTES = 4 * MIB
 const TASK_BYTES_MAX = 32 * MIB
 /** Below both limits, the conversion takes about as long as starting a thread. */
 const IN_PROCESS_MAX = { bytes: 8 * MIB, offsetCount: 50_000 }
-/** `DESCRIBE` reads a log of up to this many offsets completely. */
-const DESCRIBED_OFFSET_COUNT_MAX = 100_000
 
 /** Errors: those of the source and the registry; `OUTPUT_FAILED`. */
 export async function readLog(part: LogPart, request: ReadRequest, context: LogContext): Promise<LogFiles> {
@@ -63,9 +61,8 @@ export async function readLog(part: LogPart, request: ReadRequest, context: LogC
   const offsetCount = offsetCountOf(ranges)
   const filter = timeFilterOf(selection)
   // Without a sample, a query would fail on an unknown column whenever its conditions select no record.
-  const isSampleComplete = isDescribed && totalOffsetCount <= DESCRIBED_OFFSET_COUNT_MAX
   const needsSample = offsetCount < totalOffsetCount || filter !== undefined
-  const sample = isSampleComplete ? part.ranges : needsSample ? sampleRanges(part.ranges) : []
+  const sample = isDescribed ? part.ranges : needsSample ? sampleRanges(part.ranges) : []
   const { columns } = await convert(part, { ranges: sample, columns: part.columns }, context)
   const encoded = await convert(part, { ranges, columns, filter }, context)
   const seen = filter === undefined ? mergeRanges([...sample, ...ranges]) : sample

@@ -1,7 +1,7 @@
 /** The warnings about records that a query's result may lack or misrepresent. */
 import { divergenceOfSources, stateOf, type TableView } from '@stratalog/consumer/tables'
 import type { TableMetadata } from '@stratalog/iceberg'
-import { formatCount, pluralize, shortText } from '@stratalog/proto'
+import { pluralize, shortText } from '@stratalog/proto'
 import { divergedWarning } from '../../diagnostics/diverged-table.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { overlaps, regionOfRange, type Selection } from '../query/selection.ts'
@@ -120,13 +120,5 @@ export function expiryWarning(topic: string, retentionMs: number): Warning {
     code: 'KEYS_EXPIRE',
     message: `${topic} has table.retention.ms=${retentionMs}, so a key whose last record is older has no current row`,
     hint: '--no-table reads all keys that the log has',
-  }
-}
-
-export function sampleWarning(topic: string, unseenOffsetCount: number): Warning {
-  return {
-    code: 'COLUMNS_SAMPLED',
-    message: `the columns of ${topic} come from a sample, which omits ${formatCount(unseenOffsetCount)} offsets`,
-    hint: 'other records may add columns or widen types; --no-prune reads all of them',
   }
 }

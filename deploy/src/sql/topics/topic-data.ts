@@ -9,7 +9,7 @@ export interface ReadRequest {
   readonly selection: Selection
   /** Reading may stop after this many rows or offsets. Infinite for no limit. */
   readonly rowBudget: number
-  /** Whether the columns themselves are the result, so that they are worth a larger sample. */
+  /** Whether the columns themselves are the result, so that all records must determine them. */
   readonly isDescribed: boolean
 }
 

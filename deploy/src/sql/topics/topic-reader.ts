@@ -39,7 +39,6 @@ import {
   gapWarnings,
   missingKeysWarning,
   rejectedUpsertWarnings,
-  sampleWarning,
   uncertainWarning,
   upsertGaps,
 } from './read-warnings.ts'
@@ -166,7 +165,6 @@ class TopicReader {
       omitsRows: isUpsert || Boolean(files?.deletes),
       warnings: [
         ...gapWarnings(topic, [...gaps, ...log.skipped, ...compacted], request.selection),
-        ...(request.isDescribed && log.unseenOffsetCount > 0 ? [sampleWarning(topic, log.unseenOffsetCount)] : []),
         ...(isUpsert ? this.#upsertWarnings(log, base !== null) : []),
       ],
       report: { topic, table: files?.report ?? null, log: log.report },

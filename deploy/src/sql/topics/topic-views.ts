@@ -1,11 +1,11 @@
 /** The temporary views through which one statement reads its topics. */
 
-import { REST_FIELD_ID, type TableColumns, UNAVAILABLE_FIELD } from '@stratalog/consumer/tables'
-import type { IcebergField, IcebergType } from '@stratalog/iceberg'
+import { REST_FIELD_ID, UNAVAILABLE_FIELD } from '@stratalog/consumer/tables'
 import { pluralize } from '@stratalog/proto'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { type Engine, quoteName } from '../engine.ts'
 import { EVERYTHING, isEverything } from '../query/selection.ts'
+import type { ColumnChecks } from './column-checks.ts'
 import { restWarning } from './read-warnings.ts'
 import type { ReadRequest, TopicData, TopicSource } from './topic-data.ts'
 import { viewQuery } from './topic-view.ts'
@@ -28,6 +28,7 @@ export class TopicViews {
   readonly #source: TopicSource
   /** The topics that were read completely. Later statements reuse their files. */
   readonly #complete = new Map<string, TopicData>()
+  readonly #copied = new Map<string, TopicData>()
 
   constructor(engine: Engine, source: TopicSource) {
     this.#engine = engine
@@ -50,7 +51,7 @@ export class TopicViews {
   async warningsOf(topic: string, statementWords: readonly string[]): Promise<readonly Warning[]> {
     const { warnings: readWarnings, restCount, omitsRows, columns } = this.current.get(topic)!
     const words = new Set(statementWords.map((word) => word.toLowerCase()))
-    const warnings = [...readWarnings, ...columnWarnings(topic, columns, words)]
+    const warnings = [...readWarnings]
     if (ordersKeysByOffset(words) && (await this.#hasSpreadKeys(topic))) warnings.push(spreadKeysWarning(topic))
     if (omitsRows && columns.fields.some(({ name }) => name === UNAVAILABLE_FIELD)) {
       const count = await this.#countValues(topic, UNAVAILABLE_FIELD)
@@ -65,12 +66,20 @@ export class TopicViews {
     return count === 0 ? warnings : [...warnings, restWarning(topic, count, await this.#fieldsIn(topic, column))]
   }
 
+  /** Errors: QUERY_FAILED if the statement would get a wrong result from a column. */
+  async check(checks: ColumnChecks): Promise<void> {
+    for (const [topic, data] of this.current) await checks.checkView(topic, data)
+    for (const [topic, { columns }] of [...this.current, ...this.#copied]) checks.checkOrder(topic, columns)
+  }
+
   /** Creates the views again after a rollback. */
   async restore(): Promise<void> {
     for (const [topic, data] of this.current) await this.#define(topic, data)
   }
 
-  async dropAll(): Promise<void> {
+  /** @param mayBeCopied whether the statement may have copied rows to a table. */
+  async dropAll(mayBeCopied: boolean): Promise<void> {
+    if (mayBeCopied) for (const entry of this.current) this.#copied.set(...entry)
     for (const topic of this.current.keys())
       await this.#engine.rows(`DROP VIEW IF EXISTS temp.main.${quoteName(topic)}`)
     this.current.clear()
@@ -98,35 +107,6 @@ export class TopicViews {
   }
 }
 
-/**
- * The warnings about columns that a statement names, and whose values may not be what it assumes.
- * @param words those of the statement, in lower case.
- */
-function columnWarnings(topic: string, { fields, notes }: TableColumns, words: ReadonlySet<string>): Warning[] {
-  const holdsNumbers = (id: number, type: IcebergType): boolean => {
-    if (typeof type === 'string') return notes[id]?.type?.hasNumbers === true
-    if (type.type === 'list') return holdsNumbers(type['element-id'], type.element)
-    return type.type === 'map' && holdsNumbers(type['value-id'], type.value)
-  }
-  const warningsIn = (siblings: readonly IcebergField[]): Warning[] =>
-    siblings.flatMap(({ id, name, type }) => {
-      const nested = warningsIn(nestedFieldsOf(type))
-      if (!words.has(name.toLowerCase())) return nested
-      const rival = siblings.find(
-        (other) =>
-          other.id !== id &&
-          notes[other.id]?.role === undefined &&
-          notes[other.id]?.field?.toLowerCase() === name.toLowerCase(),
-      )
-      return [
-        ...(holdsNumbers(id, type) ? [numbersWarning(topic, name)] : []),
-        ...(rival === undefined ? [] : [rivalWarning(topic, name, notes[rival.id]!.field!, rival.name)]),
-        ...nested,
-      ]
-    })
-  return warningsIn(fields)
-}
-
 /** Whether a statement seems to choose each key's latest row by its offset alone. */
 function ordersKeysByOffset(words: ReadonlySet<string>): boolean {
   return (
@@ -150,26 +130,5 @@ function unavailableWarning(topic: string, rowCount: number): Warning {
     code: 'VALUES_UNAVAILABLE',
     message: `${topic} has nulls in place of large values that Debezium did not send, in ${pluralize(rowCount, 'row')} of those read`,
     hint: 'the column _unavailable names the fields; a new snapshot of the source table provides them',
-  }
-}
-
-function nestedFieldsOf(type: IcebergType): readonly IcebergField[] {
-  if (typeof type === 'string') return []
-  return type.type === 'struct' ? type.fields : nestedFieldsOf(type.type === 'list' ? type.element : type.value)
-}
-
-function numbersWarning(topic: string, column: string): Warning {
-  return {
-    code: 'NUMBERS_AS_TEXT',
-    message: `the column ${column} of ${topic} is text, because no numeric type holds all its values, so its numbers compare as text`,
-    hint: `use try_cast("${column}" as double), or declare a type in table.fields`,
-  }
-}
-
-function rivalWarning(topic: string, name: string, field: string, column: string): Warning {
-  return {
-    code: 'COLUMN_RENAMED',
-    message: `the field "${field}" of ${topic} is in the column ${column}, because ${name} names another column`,
-    hint: 'SQL ignores the case of names; DESCRIBE lists the columns',
   }
 }

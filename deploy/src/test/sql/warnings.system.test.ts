@@ -1,4 +1,4 @@
-/** `stratalog sql` warns where a result may not mean what it seems to. */
+/** `stratalog sql` fails or warns where a result may not mean what it seems to. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { eventually, until } from '@stratalog/test-support'
@@ -18,6 +18,12 @@ async function warningsOf(query: string): Promise<string[]> {
   return (await sql.query(query)).warnings.map(({ code }) => code)
 }
 
+async function assertFails(query: string, message: RegExp): Promise<void> {
+  const { status, stdout, stderr } = await sql.run(query)
+  assert.deepEqual([status, String(stdout)], [1, ''], query)
+  assert.match(stderr, message, query)
+}
+
 async function createTable(topic: string, records: readonly TestRecord[], configs = {}): Promise<void> {
   await sql.createTopic(topic, records, { 'table.location': sql.directory.join(topic), ...configs })
   await sql.syncTable(topic)
@@ -30,7 +36,7 @@ test('numbers in a text column, until their type is declared', async () => {
   assert.deepEqual((await sql.query('select max(price) as price from prices')).rows, [{ price: 10 }])
   await sql.send('prices', [{ value: { price: 'on request' } }])
   await sql.syncTable('prices')
-  assert.deepEqual(await warningsOf('select max(price) from prices'), ['NUMBERS_AS_TEXT'])
+  await assertFails('select max(price) from prices', /column "price" of prices has numbers/)
   assert.deepEqual(await warningsOf('select count(*) from prices'), [])
   await sql.client.admin.alterTopicConfig('prices', { set: { 'table.fields': 'price:int64' } })
   for (const isRewritten of [false, true]) {
@@ -41,9 +47,69 @@ test('numbers in a text column, until their type is declared', async () => {
   }
 })
 
-test('a column that holds another field than the one of its name', async () => {
-  await sql.createTopic('cases', [{ value: { Id: 1, id: 2 } }])
-  assert.deepEqual(await warningsOf('select id from cases'), ['COLUMN_RENAMED'])
+test('numbers are not compared as text', async () => {
+  const values = [9, 100, 'no reviews'].map((rating, n) => ({
+    value: {
+      n,
+      rating,
+      amount: n === 2 ? '12' : rating,
+      item: { price: n === 2 ? 1.5 : rating, size: n, city: `c${n}` },
+    },
+  }))
+  await sql.createTopic('shops', values)
+  for (const query of [
+    'select rating from shops order by rating',
+    'select n, rating from shops order by 2',
+    'select rating from shops order by all',
+    "from shops where RATING > '50'",
+    "from shops where rating between '1' and '50'",
+    'select arg_max(n, s.rating) from shops s',
+    'select rank() over (order by rating) from shops',
+    "select max(r) from (select coalesce(rating, '0') as r from shops)",
+    'with t(r) as (select rating from shops) select min(r) from t',
+    'select rating as rating from shops order by rating',
+    'select max(columns(*)) from shops',
+    'summarize shops',
+    'select * from (select rating from shops) order by 1',
+    'pivot shops on n using max(rating)',
+    'create table copied as from shops; select max(rating) from copied',
+    'select max(item.price) from shops',
+    "from shops order by item->>'$.size'",
+    "from shops where item['price'] > 1",
+  ]) {
+    await assertFails(query, /(rating|price|size)" of shops has numbers.*\nhint: .*try_cast/)
+  }
+  for (const [query, expected] of [
+    ['select max(amount) from shops', 100],
+    ['select max(try_cast(rating as double)) from shops', 100],
+    ['select try_cast(rating as int) as rating from shops order by rating desc', 100],
+    ['select max(rating) from (select try_cast(rating as int) as rating from shops)', 100],
+    ['select max(rating::text) from shops', 'no reviews'],
+    ['select arg_max(rating, n) from shops', 'no reviews'],
+    ["select rating from shops where rating <> '9' group by 1 order by count(rating), min(n)", '100'],
+    ['select n, * from shops order by 1', 0],
+    ['with t as (select n from shops) select * from t order by 1', 0],
+    ["select max(item->>'city') from shops", 'c2'],
+    ['select max(item.price::double) from shops where item.size > 0', 100],
+  ] as const) {
+    assert.equal((await sql.column(query))[0], expected, query)
+  }
+})
+
+test('a name that may mean two fields is an error', async () => {
+  await sql.createTopic('cases', [{ value: { Id: 1, id: 2, _offset: 7, _partition: 8 } }])
+  await assertFails('select id from cases', /column id of cases is ambiguous.*\nhint: .*"id_".*"Id"/)
+  await assertFails('select _offset from cases', /ambiguous/)
+  await assertFails('select _partition from cases', /ambiguous/)
+  const { rows } = await sql.query('select Id, id_, "_offset", _offset_ from cases')
+  assert.deepEqual(rows, [{ Id: 1, id_: 2, _offset: 0, _offset_: 7 }])
+})
+
+test('a column that is null for a value is an error, unless the query refers to _rest', async () => {
+  await sql.createTopic('names', [{ value: { name: 'Ann', n: 1 } }, { value: { name: 'B\ud83d', n: 2 } }])
+  await assertFails('select count(name) from names', /column name of names is null.*\nhint: .*_rest/)
+  assert.deepEqual(await sql.column('select count(name) from names where _rest is null'), [1])
+  assert.deepEqual(await sql.column('select max(n) from names'), [2])
 })
 
 test('the greatest offset of a key that has changed its partition', async () => {
