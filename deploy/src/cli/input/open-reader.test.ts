@@ -200,7 +200,7 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a,b\nx,1\ny,many\n', /^INPUT_INVALID: line 3 has "many" in column "b", which is not a number/, number],
     ['a,b\n1,2\n2,3\nTotal,5\n', /^INPUT_INVALID: line 4 has "Total".*--column-type 'a=string'/],
     ...['007', '+49', '12345678901234567890', '1e999'].map((cell): [string, RegExp] => [
-      `a\n1\n${cell}\n`,
+      `a\n1\n${cell}\n20\n`,
       /^INPUT_INVALID: line 3 .*a number or an id.*'a=number'.*'a=string'/,
     ]),
     ['a\n1.5\ninf\n', /^INPUT_INVALID: line 3 has "inf"/],

@@ -60,6 +60,8 @@ const TYPES_BY_KIND: Readonly<Record<string, CellType>> = {
   map: 'json',
   struct: 'json',
 }
+/** A code with a leading zero, or a phone number. */
+const CODE = /^(?:0\d+|\+\d{6,})$/
 const UNSIGNED = /^\+?\d+$/
 export const AMBIGUITY = 'whose value depends on the decimal separator'
 export const DECIMAL_HINT = 'add --decimal-separator comma or --decimal-separator point'
@@ -162,7 +164,8 @@ function numberOrText(
     ({ text }) => naturalTypeOf(text, decimalSeparator) !== 'number' || (areUnsigned && text.includes('+')),
   )
   if (odd === undefined) return 'number'
-  if (!isMostlyNumeric(texts.filter(looksNumeric).length, texts.length)) return 'string'
+  const numbers = texts.filter((text) => looksNumeric(text) && !CODE.test(text))
+  if (!isMostlyNumeric(numbers.length, texts.length)) return 'string'
   const declare = (type: string): string => `add --column-type ${shellQuote(`${name}=${type}`)}`
   const fits = (each: DecimalSeparator | undefined): boolean => cellJson('number', odd.text, each) !== null
   const hasSeparators = decimalSeparator === undefined && (fits('comma') || fits('point'))
@@ -176,14 +179,12 @@ function numberOrText(
 }
 
 /**
- * Recognizes versions such as 1.10, and digits that a number would change, such as postal codes and phone numbers. Digits
+ * Recognizes versions such as 1.10, and digits that a number would change, such as postal codes and long ids. Digits
  * of one length compare as text just as they do as numbers.
  */
 function areIdentifiers(name: string, texts: readonly string[]): boolean {
   if (/\b(?:version|release)\b/i.test(name.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ')))
     return texts.some((text) => /\.\d+0$/.test(text))
-  if (!texts.every((text) => UNSIGNED.test(text))) return false
-  if (texts.every((text) => text.length === texts[0]!.length && text[0] !== '+'))
-    return texts.some((text) => naturalTypeOf(text, undefined) === 'string')
-  return texts.every((text) => /^[+0]\d/.test(text))
+  const haveOneLength = texts.every((text) => /^\d+$/.test(text) && text.length === texts[0]!.length)
+  return haveOneLength && texts.some((text) => naturalTypeOf(text, undefined) === 'string')
 }
