@@ -6,6 +6,7 @@ import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256
 import { delayedJobsPath } from '@stratalog/bucket/backup'
 import { StratalogError, sendRequest, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, mapConcurrently, type stratalog } from '@stratalog/proto'
+import type { LogRecord } from '@stratalog/proto/records'
 import { type BackupPass, type BackupRun, isTopicDeleted, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
@@ -119,7 +120,12 @@ function importIdOf(file: DelayedJobsFile, partitions: readonly PlannedPartition
   return sha256Of(JSON.stringify([hashesOf(textParts(file)), records]))
 }
 
-function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {
+export function jobMessage({
+  key,
+  value,
+  headers,
+  ...job
+}: BackupJob): JobMessage & Pick<LogRecord, 'key' | 'value' | 'headers'> {
   const fromBase64 = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text, 'base64'))
   return {
     ...job,

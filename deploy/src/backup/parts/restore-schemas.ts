@@ -22,6 +22,7 @@ import {
   unmatchedVersions,
 } from '../schema-plan.ts'
 import type { RestoreSource } from '../tiered-source.ts'
+import { jobMessage } from './delayed-jobs.ts'
 
 /** An import request ends with the first entry that reaches this size. */
 const REQUEST_CHARS = 512 * 1024
@@ -65,17 +66,19 @@ export async function checkSchemas(run: RestoreRun): Promise<void> {
 
 /**
  * The records are read only if the registries would differ in some id.
- * @returns the registry as it will be after the restore.
+ * @returns the registry as it will be after the restore; null if there was no need to read it.
  */
-async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<RegistryState> {
+async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<RegistryState | null> {
   const { client, options, plan } = run
   const { signal } = options
   const { source, current, deleted } = planned
-  const copy = new RegistryCopy()
-  await catchUpWithCluster(client, copy, signal).catch(rethrowWithHint)
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal })
   // The source cluster itself knows all the ids that it has issued.
   const isOther = source.clusterId !== clusterId || source.foundingId !== foundingId
+  if (!isOther && current.sizeBytes + deleted.length === 0) return null
+  const copy = new RegistryCopy()
+  await catchUpWithCluster(client, copy, signal).catch(rethrowWithHint)
+  let kept: readonly string[] = []
   const apply = (schemas: PlannedSchemas): RegistryState => {
     const target = RegistryState.of(copy.state.entries())
     try {
@@ -89,7 +92,6 @@ async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<Re
       throw new CommandError('SCHEMA_CONFLICT', error.message, `${CONFLICT_HINT}, or give --no-schemas`)
     }
   }
-  let kept: readonly string[] = []
   let target = apply(planned)
   const wantsSchemas = planned.subjects?.size !== 0
   const saved = [current, ...deleted]
@@ -123,7 +125,7 @@ export function schemaKeysOf(record: Pick<LogRecord, 'key' | 'value' | 'headers'
   return (['key', 'value'] as const).flatMap((part) => schemaKeyOf(record[part], record.headers, part) ?? [])
 }
 
-/** Returns a topic for each of the `ids` that the planned records name. */
+/** Returns a topic for each of the `ids` that the planned records and delayed jobs name. */
 async function findUsedIds(
   run: RestoreRun,
   saved: readonly RegistryState[],
@@ -131,16 +133,21 @@ async function findUsedIds(
 ): Promise<Map<number, string>> {
   const { reader, plan, options } = run
   const topicsById = new Map<number, string>()
-  const tasks = plan.topics.flatMap(({ name, partitions }) => partitions.map(({ files }) => ({ name, files })))
-  await mapConcurrently(tasks, options.parallelism, async ({ name, files }) => {
+  await mapConcurrently(plan.topics, options.parallelism, async ({ name, partitions, saved: { delayedJobs } }) => {
+    const note = (record: Parameters<typeof schemaKeysOf>[0]): void => {
+      for (const key of schemaKeysOf(record))
+        for (const id of typeof key === 'number' ? [key] : saved.map((state) => state.idOf(key)))
+          if (id !== null && ids.has(id)) topicsById.set(id, name)
+    }
     try {
-      for await (const file of expandFiles(files, () => true))
+      for await (const file of expandFiles(
+        partitions.flatMap(({ files }) => files),
+        () => true,
+      ))
         for await (const { bytes, batches } of reader.readBatches(file))
-          for (const { position } of batches)
-            for (const record of await decodeBatch(bytes, position))
-              for (const key of schemaKeysOf(record))
-                for (const id of saved.map((state) => (typeof key === 'number' ? key : state.idOf(key))))
-                  if (id !== null && ids.has(id)) topicsById.set(id, name)
+          for (const { position } of batches) for (const record of await decodeBatch(bytes, position)) note(record)
+      if (delayedJobs !== null)
+        for await (const line of reader.readLines(delayedJobs)) note(jobMessage(JSON.parse(line)))
     } catch (error) {
       if (!isCorruptBackupError(error)) throw error
       skipTopic(run, name, error)

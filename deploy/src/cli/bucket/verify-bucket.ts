@@ -95,7 +95,7 @@ const COLUMNS: readonly Column<VerifiedPartition>[] = [
   }),
 ]
 
-/** Errors: `HISTORY_CORRUPT` (exit status 6); `NOT_FOUND`; INVALID_CONFIG; the store's error. */
+/** Errors: `HISTORY_CORRUPT`, `INCOMPLETE` (exit status 6); `NOT_FOUND`; INVALID_CONFIG; the store's error. */
 export async function verifyBucket(url: string, options: VerifyBucketOptions): Promise<void> {
   const report = await createReport(url, options)
   const { partitions } = report
@@ -113,8 +113,9 @@ export async function verifyBucket(url: string, options: VerifyBucketOptions): P
 }
 
 function assertSchemasIntact({ schemas }: BucketReport): void {
-  const corrupt = schemas.find(({ problem }) => problem !== null)
+  const corrupt = schemas.find(({ problem, isOutdated }) => problem !== null || isOutdated)
   if (corrupt === undefined) return
+  if (corrupt.isOutdated) throw new CommandError('INCOMPLETE', describeSchemas(corrupt), 'run `stratalog bucket sync`')
   const hint =
     'restore the object from a copy of the bucket, or restart the active controller, which then saves it again'
   throw new CommandError('HISTORY_CORRUPT', describeSchemas(corrupt), hint)

@@ -48,9 +48,10 @@ async function changeAcl(history: History): Promise<void> {
   if (history.chance(0.2)) await security.deleteAcls([{ principal }])
   const operation = history.pick(['read', 'write'] as const)
   const permission = history.pick(['allow', 'deny'] as const)
-  await security.createAcls([
-    { resourceType: 'topic', name: history.pick(PLAIN_TOPICS), principal, operation, permission },
-  ])
+  await security.createAcls(
+    [{ resourceType: 'topic', name: history.pick(PLAIN_TOPICS), principal, operation, permission }],
+    { allowUnenforced: true },
+  )
 }
 
 async function changeQuota(history: History): Promise<void> {

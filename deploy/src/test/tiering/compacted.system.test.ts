@@ -31,7 +31,7 @@ async function put({ producer }: TieredCluster, values: Readonly<Record<string, 
 
 async function restored(source: TieredCluster): Promise<Record<string, string>> {
   await using target = await TieredCluster.start()
-  await target.run(['restore', source.bucketUrl])
+  await target.run(['restore', source.bucketUrl, '--allow-incomplete'])
   return await latestValues(target, 't')
 }
 

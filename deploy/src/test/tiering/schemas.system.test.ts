@@ -116,11 +116,8 @@ suite('schemas in tiered history', { concurrency: true }, () => {
     await cluster.brokers[0]!.restart()
     await until(async () => (await manifestOf(cluster)).omissions.some(({ part }) => part === 'schemas'))
     assert.match((await savedSchema(cluster, 't', id))!, /first/)
-    assert.match((await run(['bucket', 'verify', cluster.bucketUrl])).stdout, /registry was unavailable/)
-    assert.match(
-      (await run(['restore', cluster.bucketUrl, '--dry-run', '--allow-incomplete'])).stderr,
-      /INCOMPLETE: the schema registry/,
-    )
+    assert.match((await run(['bucket', 'verify', cluster.bucketUrl], 6)).stdout, /registry was unavailable/)
+    assert.match((await run(['restore', cluster.bucketUrl, '--dry-run'], 6)).stderr, /INCOMPLETE: the schema registry/)
     await cluster.brokers[1]!.restart()
     await admin.bucket.sync()
     assert.deepEqual((await manifestOf(cluster)).omissions, [])
