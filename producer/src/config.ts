@@ -60,8 +60,8 @@ export interface ProducerOptions<K, V> {
    */
   readonly onError?: (failure: DeliveryFailure) => void
   /**
-   * Called once for each kind of likely mistake. By default, warnings are logged, or emitted as process warnings if
-   * there is no logger.
+   * Accepts timestamps that look like seconds or microseconds, and is called for the first. By default, such a record
+   * fails with INVALID_TIMESTAMP, unless it has an `offset`, as a consumed record does.
    */
   readonly onWarning?: (warning: ClientWarning) => void
 }

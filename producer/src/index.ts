@@ -1,12 +1,5 @@
 /** `@stratalog/producer`: sends records to a Stratalog cluster. See README.md. */
-import {
-  type Bytes,
-  Client,
-  type ClientOptions,
-  checkClientOptions,
-  createClient,
-  warningReporter,
-} from '@stratalog/client'
+import { type Bytes, Client, type ClientOptions, checkClientOptions, createClient } from '@stratalog/client'
 import { PRODUCER_OPTIONS_ADVICE, type ProducerOptions } from './config.ts'
 import { Producer } from './producer.ts'
 
@@ -73,6 +66,5 @@ export function createProducer<K = Bytes, V = Bytes>(
   const isSharedClient = clientOrOptions instanceof Client
   if (!isSharedClient) checkClientOptions('createProducer', clientOrOptions, PRODUCER_OPTIONS_ADVICE)
   const client = isSharedClient ? clientOrOptions : createClient(clientOrOptions)
-  const onWarning = options.onWarning ?? warningReporter(client.notices)
-  return new Producer(client, { ...options, onWarning }, !isSharedClient)
+  return new Producer(client, options, !isSharedClient)
 }

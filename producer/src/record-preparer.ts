@@ -6,14 +6,11 @@ import {
   type AsyncSerializer,
   type ClientWarning,
   isPendingBytes,
-  isPlausibleTimestamp,
   type PendingBytes,
   type SerdeContext,
-  unitHint,
-  unitWarning,
   waitForSerde,
 } from '@stratalog/client'
-import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { isStratalogError, messageOf, StratalogError, unitHint } from '@stratalog/proto'
 import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
 import { type Partitioner, type ProducerConfig, type ProducerOptions, resolveSerializers } from './config.ts'
 import { checkFields, headerList, missingFieldError, type ProducerRecord } from './record.ts'
@@ -32,7 +29,7 @@ export class RecordPreparer<K, V> {
   readonly #partitioner: Partitioner<K, V> | null
   readonly #config: ProducerConfig
   readonly #toWallClockMs: (nowMs: number) => number
-  /** Set to null once the timestamp unit warning has been emitted. */
+  /** Null if timestamps in another unit are rejected. It is called only once. */
   #onWarning: ((warning: ClientWarning) => void) | null
   readonly #scratch: PreparedRecord = {
     key: null,
@@ -107,14 +104,15 @@ export class RecordPreparer<K, V> {
     } catch (cause) {
       throw this.#serializationError(topic, field, cause)
     }
+    const hint = unitHint(timestamp)
     if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
-      const hint = unitHint(timestamp)
       throw new StratalogError('INVALID_TIMESTAMP', `timestamp ${timestamp} is not a whole number of ms since 1970`, {
         topic,
         ...(hint === null ? {} : { hint }),
       })
     }
-    if (this.#onWarning !== null && !isPlausibleTimestamp(timestamp)) this.#warnAboutTimestampUnit(topic, timestamp)
+    if (hint !== null && record.timestamp !== undefined && !('offset' in record))
+      this.#reportTimestampUnit(topic, timestamp, hint)
     scratch.timestamp = timestamp
     scratch.acceptedMs = nowMs
     scratch.partition = partition
@@ -171,13 +169,16 @@ export class RecordPreparer<K, V> {
     return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
   }
 
-  /** Warns once if a timestamp seems to be in a unit other than ms. */
-  #warnAboutTimestampUnit(topic: string, timestamp: number): void {
-    const warning = unitWarning(topic, timestamp)
-    if (warning === null) return
+  #reportTimestampUnit(topic: string, timestamp: number, hint: string): void {
+    const message = `a record for topic ${topic} has the timestamp ${timestamp}, which is not in ms`
     const onWarning = this.#onWarning
-    this.#onWarning = null
-    onWarning?.(warning)
+    if (onWarning === null)
+      throw new StratalogError('INVALID_TIMESTAMP', message, {
+        topic,
+        hint: `${hint} The option onWarning accepts it.`,
+      })
+    this.#onWarning = () => {}
+    onWarning({ code: 'TIMESTAMP_UNIT', message, hint, topic })
   }
 
   #bindPartitioner(

@@ -170,17 +170,12 @@ export type DataWarningCode =
 /** Other warnings of the CLI; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type CommandWarningCode =
   | 'ACL_WITHOUT_EFFECT'
-  | 'CARRIAGE_RETURN'
   | 'CERTIFICATE_SHARED'
-  | 'CSV_TITLE_SKIPPED'
   | 'DEFAULT_OF_ONE_BROKER'
-  | 'FIELD_IGNORED'
   | 'HISTORY_DELETED'
-  | 'INPUT_FORMAT'
   | 'LAST_STANDBY_BROKER'
   | 'NEW_GROUP'
   | 'NOT_DECODED'
-  | 'NOT_UTF8'
   | 'NO_FAULT_TOLERANCE'
   | 'SCHEMAS_REMOVED'
   | 'SETTINGS_NOT_UPDATED'

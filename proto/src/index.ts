@@ -116,5 +116,6 @@ export {
   type TableState,
   type TableWriterError,
 } from './table-types.ts'
+export { unitHint } from './timestamp-unit.ts'
 export { VERSION } from './version.ts'
 export { type Resolvers, withResolvers } from './with-resolvers.ts'

@@ -34,7 +34,6 @@ const records: FuzzTarget = {
       encoding: 'auto',
       isText: isJsonInput(rules),
       lineBytesMax: LINE_BYTES_MAX,
-      onWarning: () => {},
     })
     const middle = input.length >> 1
     for (const chunk of [input.subarray(1, middle), input.subarray(Math.max(1, middle))]) {

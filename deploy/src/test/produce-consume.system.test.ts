@@ -217,22 +217,15 @@ test('an invalid record is reported with its line, and earlier records are sent'
   assert.match(large.stderr, /error: (MESSAGE|RECORD)_TOO_LARGE: /)
 })
 
-test('timestamps in another unit are stored as sent, with one warning', async () => {
+test('a timestamp in another unit is rejected, except in an exported record', async () => {
   await createTopic('units')
-  const seconds = Math.floor(Date.now() / 1000)
-  const input = [seconds, seconds + 1, Date.now()].map((timestamp) => `${JSON.stringify({ value: 'x', timestamp })}\n`)
-  const { status, stderr } = await command(['produce', 'units', '--format', 'jsonl'], { input: input.join('') })
-  assert.equal(status, 0)
-  assert.equal(stderr.match(/^warning: TIMESTAMP_UNIT: /gm)?.length, 1, stderr)
-  assert.match(stderr, /^hint: It looks like seconds; .* multiply it by 1,000\.$/m)
-  assert.match(stderr, /acknowledged 3 records/)
-  assert.match(
-    await output(['consume', 'units', '--format', '%T\\n', '--quiet']),
-    new RegExp(`^${seconds}\n${seconds + 1}\n`),
-  )
-  const micros = `${JSON.stringify({ value: 'x', timestamp: Date.now() * 1000 })}\n`
-  const json = await command(['produce', 'units', '--format', 'jsonl', '--output', 'json'], { input: micros })
-  assert.match(JSON.parse(json.stderr.split('\n')[0]!).warning.hint, /microseconds/)
+  const timestamp = Math.floor(Date.now() / 1000)
+  const produce = (fields: object) =>
+    command(['produce', 'units', '--format', 'jsonl'], { input: JSON.stringify({ value: 'x', ...fields }) })
+  assert.match((await produce({ timestamp })).stderr, /^error: INPUT_INVALID: line 1 .*\nhint: It looks like seconds/m)
+  assert.match((await produce({ timestamp: timestamp * 1e6 })).stderr, /microseconds/)
+  assert.equal((await produce({ timestamp, offset: 5 })).status, 0)
+  assert.equal(await output(['consume', 'units', '--format', '%T\\n', '--quiet']), `${timestamp}\n`)
 })
 
 test('a missing topic, partition or file gives status 3', async () => {

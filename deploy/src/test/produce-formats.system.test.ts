@@ -83,7 +83,7 @@ test('the CSV of replay is read back, also for spreadsheets', async () => {
     '{"code":"1e5","n":null,"note":"\'quoted\'","ok":false,"text":""}',
   ]
   await produce('source', '--format lines', lines.join('\n'))
-  for (const [index, flag] of ['', ' --spreadsheet'].entries()) {
+  for (const [index, flag] of [' --no-spreadsheet', ' --spreadsheet'].entries()) {
     const csv = await cli.text(`replay source --format csv${flag}`)
     const values = await produce(`copy-${index}`, `--format csv${flag}`, csv)
     const fieldsOf = (text: string): unknown =>
@@ -101,10 +101,26 @@ test('a JSON array resumes after an item, and other formats point to its option'
     for (const input of [array, '[{"id":1}]'])
       await cli.fails(`produce items ${options}`, input, 1, /--format json-array/)
   }
-  const warningsOf = async (args: string, input = ''): Promise<string> =>
-    (await cli.run(`${args} --quiet`, input)).stderr
-  assert.match(await warningsOf('produce items', array), /INPUT_FORMAT.*--format json-array/s)
-  assert.match(await warningsOf(`produce items --file ${file('c.csv', 'a\n')}`), /INPUT_FORMAT.*--format csv/s)
-  assert.equal(await warningsOf('produce items --format lines', array), '')
-  assert.equal(await warningsOf('produce items', '[2026-01-31] started\n'), '')
+  await cli.fails('produce items', array, 1, /--format json-array.*--format lines/)
+  await cli.text('produce items --format lines', array)
+  await cli.text('produce items', '[2026-01-31] started\n')
+})
+
+test('the name of each file decides its format, and a key does not depend on its layout', async () => {
+  const files = [
+    file('c.csv', 'id\n1\n\n'),
+    file('d.json', '[{"id": [2, 3]}]'),
+    file('e.jsonl', '\r\n{"id": [2, 3]}\r\n'),
+  ]
+  const options = files.map((path) => `--file ${path}`).join(' ')
+  assert.deepEqual(await produce('named', `--key-field id ${options}`), ['{"id":1}', '{"id":[2,3]}', '{"id": [2, 3]}'])
+  assert.equal(await cli.text('consume named --format %k;'), '1;[2,3];[2,3];')
+  await cli.fails(`produce named --file ${file('f.jsonl', '{"id":1}\n{"id"\n')}`, '', 1, /line 2 of \S+ is not JSON/)
+  await cli.fails('produce named', await cli.text('consume named --format json'), 1, /--format jsonl/)
+  assert.deepEqual(await produce('tabs', `-K \\t --file ${file('g.tsv', 'a\t1\n')}`), ['1'])
+})
+
+test('a job cannot choose its timestamp, but an exported record becomes a job', async () => {
+  await cli.fails('queue put timed --format jsonl', '{"value":"x","timestamp":5}', 1, /has a timestamp or a partition/)
+  await cli.text('queue put timed --format jsonl', '{"partition":0,"offset":3,"timestamp":5,"value":"x"}')
 })

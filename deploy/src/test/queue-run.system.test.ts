@@ -49,7 +49,7 @@ test(
   'a program receives the bytes and ids of its job; its exit status and standard error are recorded',
   LIMITED,
   async (t) => {
-    await cli.text('put work --id order-7 --attempts 2 --backoff 1ms', Buffer.of(0xff, 0, 0xfe))
+    await cli.text('put work --id order-7 --attempts 2 --backoff 1ms --encoding binary', Buffer.of(0xff, 0, 0xfe))
     await cli.waitForJobs('work --state ready', 1)
     await cli.text('put work fine --key fine')
     const script = `

@@ -29,7 +29,7 @@ test('jobs are put, shown, taken and purged', LIMITED, async () => {
 test('bytes are kept by put, peek, get and take, and through JSON', LIMITED, async () => {
   const lines = [Buffer.of(0xff, 0, 0x0d, 0xc3), Buffer.from('a\u2028b'), Buffer.alloc(0)]
   const input = Buffer.concat(lines.flatMap((line) => [line, Buffer.from('\n')]))
-  await cli.text('put bytes --header origin=test', input)
+  await cli.text('put bytes --header origin=test --encoding binary', input)
   assert.deepEqual((await cli.run('get bytes 0@0 --value')).stdout, lines[0])
   assert.match(await cli.text('peek bytes'), /4 B of binary data/)
   await cli.text('put copies --format jsonl', await cli.text('jobs bytes --output jsonl'))

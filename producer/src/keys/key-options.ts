@@ -1,7 +1,7 @@
 /** The arguments and results of a key store, and their validation. */
 import { inspect } from 'node:util'
 import { type CallOptions, type Deserialize, type Durability, invalidOption, type Serialize } from '@stratalog/client'
-import { checkOptions, type KeyVersion, type OptionNames, StratalogError } from '@stratalog/proto'
+import { checkOptions, type KeyVersion, type OptionNames, StratalogError, unitHint } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { RecordHeaders } from '../record.ts'
 
@@ -90,7 +90,7 @@ export function checkRecords(topic: string, records: readonly NewKeyRecord<unkno
     if (record?.value === undefined) fail('value', 'a record has no value')
     checkOptions('a record', record, RECORD_FIELDS)
     const { timestamp = 1 } = record
-    if (!Number.isSafeInteger(timestamp) || timestamp < 1)
-      fail('timestamp', `a timestamp is ${timestamp}; it must be a positive integer`)
+    if (!Number.isSafeInteger(timestamp) || timestamp < 1 || unitHint(timestamp) !== null)
+      fail('timestamp', `a timestamp is ${timestamp}; it must be a positive integer, in ms since 1970`)
   }
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { once } from 'node:events'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
@@ -221,7 +220,7 @@ test('sendBatch reports the result of each record', async () => {
   assert.deepEqual(await producer.sendBatch([]), [])
 })
 
-test('a timestamp in another unit is sent unchanged, with one warning', async () => {
+test('with onWarning, a timestamp in another unit is sent unchanged', async () => {
   const name = await topic('units', 1)
   const reported: string[] = []
   await using producer = createProducer(client, { onWarning: ({ code, hint }) => reported.push(`${code} ${hint}`) })
@@ -240,22 +239,12 @@ test('a timestamp in another unit is sent unchanged, with one warning', async ()
   })
 })
 
-test('without a listener a warning goes to the logger, or to Node', async () => {
-  const name = await topic('warned', 1)
-  const record = { topic: name, value: 'x', timestamp: Math.floor(Date.now() / 1000) }
-  const logged: string[] = []
-  const ignore = (): void => {}
-  const logger = { debug: ignore, info: ignore, error: ignore, warn: (_: object, text: string) => logged.push(text) }
-  {
-    await using logging = createProducer({ bootstrap: broker.bootstrap, logger })
-    await logging.send(record)
-  }
-  assert.match(logged.join(), /has the timestamp/)
-  const warned = once(process, 'warning')
-  await using silent = createProducer(client)
-  await silent.send(record)
-  const [warning] = await warned
-  assert.deepEqual([warning.name, warning.code], ['StratalogWarning', 'TIMESTAMP_UNIT'])
+test('by default a timestamp in seconds is rejected, except in a consumed record', async () => {
+  const record = { topic: await topic('seconds', 1), value: 'x', timestamp: Math.floor(Date.now() / 1000) }
+  await using producer = createProducer(client)
+  await assert.rejects(producer.send(record), { code: 'INVALID_TIMESTAMP', hint: /seconds.*onWarning/ })
+  const consumed = { ...record, offset: 7 }
+  assert.equal((await producer.send(consumed)).timestamp, record.timestamp)
 })
 
 test('invalid records are rejected by field name and affect no other record', async () => {

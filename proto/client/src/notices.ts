@@ -98,8 +98,3 @@ export interface ClientWarning {
   readonly hint: string
   readonly topic: string
 }
-
-/** Returns a function that reports warnings as notices. */
-export function warningReporter(notices: Notices): (warning: ClientWarning) => void {
-  return ({ topic, ...warning }) => notices.report({ ...warning, details: { topic } })
-}

@@ -229,6 +229,7 @@ test('a search finds each match once, newest first, across requests and partitio
   }
   const before = await searchAll('searched', 'filter=key%3DC-1*9%20p%3D1&before=2026-01-14T00:03:20Z')
   assert.deepEqual(keys(before.found), ['C-199', 'C-169', 'C-139', 'C-109', 'C-19'])
+  assert.equal((await write('searched', { records: [{ value: 'x', timestamp: startMs / 1000 }] })).status, 400)
   const cursor = String(responses[0]?.['cursor'])
   for (const query of [`cursor=${cursor}&filter=x`, 'cursor=x', 'filter=a%3D', 'before=now']) {
     assert.equal((await requestHttp(broker.bootstrap, `/v1/topics/searched/search?${query}`)).status, 400, query)

@@ -18,7 +18,7 @@ const HEADER_LINE_MAX = 10_000
  * @param fields the help text that describes the fields of a `jsonl` line.
  */
 export function withInputOptions(command: Command, noun: string, fields: string): Command {
-  const formats = `lines (default): the line is the value; jsonl: ${fields}; csv: the row is the value, as a JSON object; json-array: the item is the value; whole: the file is the value`
+  const formats = `default: by file name (.csv, .tsv, .json, .jsonl), else lines. lines: the line is the value; jsonl: ${fields}; csv: the row is the value, as a JSON object; json-array: the item is the value; whole: the file is the value`
   command
     .option('--file <path>', 'input file, or - for standard input, which is the default (repeatable)', listArgument)
     .option(
@@ -28,7 +28,7 @@ export function withInputOptions(command: Command, noun: string, fields: string)
     )
     .option('--encoding <name>', 'input encoding: auto, binary, or a name such as utf-16le or windows-1252', 'auto')
     .addOption(new Option('--format <format>', formats).choices(['lines', 'jsonl', 'csv', 'json-array', 'whole']))
-    .option('--key-separator <text>', 'separator between key and value (--format lines only)')
+    .option('--key-separator <text>', 'separator between key and value, such as : or \\t (--format lines only)')
     .option('--key-field <name>', 'JSON field or CSV column to use as the key, such as id or user.id')
     .option('--header <key=value>', `header to add to every ${noun} (repeatable)`, listArgument)
   for (const option of csvOptions()) command.addOption(option.helpGroup('Options for --format csv:'))

@@ -31,6 +31,7 @@ export function keyCommand(): Command {
     .description('append records to a key, all or none')
     .argument('[values...]', 'a record for each; default: read standard input')
     .addOption(new Option('--format <format>', INPUT_FORMATS).choices(['raw', 'lines', 'jsonl']))
+    .option('--encoding <name>', 'encoding of the lines: auto (default), binary, or a name such as windows-1252')
     .action(write('appendKey'))
   withEncodeOptions(withWriteOptions(key.command('delete')), ['key'])
     .description('append a tombstone, which makes the key absent')

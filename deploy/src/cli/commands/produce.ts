@@ -5,12 +5,11 @@ import { withInputOptions } from './input-options.ts'
 import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
-A byte order mark selects the input encoding (UTF-8, UTF-16). Without one, JSON is read as UTF-8 and other lines are stored unchanged.
-With a byte order mark or --encoding, CRLF and CR also end a line. --encoding binary disables all conversion.
+Input is UTF-8, unless a byte order mark or --encoding names another encoding. --encoding binary keeps all bytes.
 
 With --format csv, each row becomes a JSON object. Numbers with leading zeros and long ids stay text.
 
-  stratalog produce orders --format csv --key-field id --column-type zip=string --file orders.csv
+  stratalog produce orders --key-field id --column-type zip=string --file orders.csv
 
 With a schema, keys or values are read as JSON and encoded. --format jsonl also reads the schema ids that \`consume --format json\` prints.
 

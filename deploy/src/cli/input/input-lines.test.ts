@@ -1,7 +1,6 @@
-/** A text yields the same lines in any encoding; input that would be garbled causes an error or a warning. */
+/** A text yields the same lines in any encoding; input that would be garbled causes an error. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Warning } from '../../diagnostics/warning.ts'
 import { InputLines, type InputLinesOptions } from './input-lines.ts'
 
 const TEXT = ['first', 'café', '', '12 €', '{"a": 1}']
@@ -11,18 +10,12 @@ function utf16be(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16()
 }
 
-function read(
-  input: Buffer | string,
-  options: Partial<InputLinesOptions> = {},
-  chunkBytes = 1,
-): { lines: string[]; warnings: Warning[] } {
-  const warnings: Warning[] = []
+function read(input: Buffer | string, options: Partial<InputLinesOptions> = {}, chunkBytes = 1): string[] {
   const lines = new InputLines({
     source: 'export.txt',
     encoding: 'auto',
     isText: false,
     lineBytesMax: 100,
-    onWarning: (warning) => warnings.push(warning),
     ...options,
   })
   const bytes = Buffer.from(input)
@@ -32,7 +25,7 @@ function read(
   }
   for (const line of lines.end()) found.push(line.toString())
   assert.equal(lines.lineNumber, found.length)
-  return { lines: found, warnings }
+  return found
 }
 
 test('text with a byte order mark or an explicit encoding yields the same lines in every encoding', () => {
@@ -51,28 +44,17 @@ test('text with a byte order mark or an explicit encoding yields the same lines 
       [Buffer.from(TEXT.join('\n'), 'utf16le'), 'utf-16le'],
       [windows1252, 'windows-1252'],
     ] as const) {
-      const { lines, warnings } = read(input, { encoding }, chunkBytes)
-      assert.deepEqual([lines, warnings], [TEXT, []], `${encoding} in chunks of ${chunkBytes}`)
+      assert.deepEqual(read(input, { encoding }, chunkBytes), TEXT, `${encoding} in chunks of ${chunkBytes}`)
     }
   }
 })
 
-test('without a byte order mark all bytes are kept, and a likely foreign encoding causes one warning', () => {
-  const { lines, warnings } = read('a\nb\r\nc\r\n')
-  assert.deepEqual(lines, ['a', 'b\r', 'c\r'])
-  assert.deepEqual(
-    warnings.map(({ code, message }) => [code, message]),
-    [['CARRIAGE_RETURN', 'line 2 of export.txt ends with a carriage return, stored as part of the record']],
-  )
-  const latin = read(Buffer.from('ok\ncafé\ncafé\n', 'latin1'))
-  assert.deepEqual(
-    latin.warnings.map(({ code, message }) => [code, message]),
-    [['NOT_UTF8', 'line 2 of export.txt is not UTF-8 and is stored unchanged']],
-  )
-  assert.equal(read('a\rb\rc').warnings[0]?.code, 'CARRIAGE_RETURN')
-  assert.deepEqual(read('a\r\n', { encoding: 'binary' }), { lines: ['a\r'], warnings: [] })
-  assert.deepEqual(read(`${MARK}a\n`, { encoding: 'binary' }).lines, [`${MARK}a`])
-  assert.deepEqual(read('').lines, [])
+test('input is text by default, and only --encoding binary keeps all bytes', () => {
+  assert.deepEqual(read('a\nb\r\nc\rd\r\n'), ['a', 'b', 'c\rd'])
+  assert.deepEqual(read('a\rb\rc'), ['a', 'b', 'c'])
+  assert.throws(() => read(Buffer.from('ok\ncafé\n', 'latin1')), { hint: /windows-1252, or --encoding binary/ })
+  assert.deepEqual(read(`${MARK}a\r\n`, { encoding: 'binary' }), [`${MARK}a\r`])
+  assert.deepEqual(read(''), [])
 })
 
 test('undecodable input is rejected with file, line and a hint', () => {

@@ -1,15 +1,14 @@
 /**
  * Splits one input (a file or standard input) into lines.
  *
- * With a byte order mark, `--encoding` or a text format, the input is text: lines end at `\n`, `\r\n` or `\r`, are
- * converted to UTF-8, and must be valid. Otherwise lines end at `\n` and keep their bytes, and one warning is printed
- * if they look like text in another encoding.
+ * Lines end at `\n` or `\r\n`, or at `\r` if the input has no `\n`. They are converted to UTF-8, and must be valid. With
+ * `--encoding binary`, they end at `\n` and keep their bytes.
  */
 import { isUtf8 } from 'node:buffer'
-import type { Warning } from '../../diagnostics/warning.ts'
-import { invalidLine, type LineLocation, lineText } from './input-record.ts'
+import { invalidLine, type LineLocation } from './input-record.ts'
 import { LineSplitter } from './line-splitter.ts'
 import {
+  BINARY_HINT,
   ENCODING_HINT,
   type EncodingChoice,
   encodingOf,
@@ -24,7 +23,6 @@ export interface InputLinesOptions {
   /** Whether the lines must be text, as JSON must. */
   readonly isText: boolean
   readonly lineBytesMax: number
-  readonly onWarning: (warning: Warning) => void
 }
 
 const CARRIAGE_RETURN = 0x0d
@@ -32,7 +30,6 @@ const UTF16_NEWLINES: Readonly<Record<string, Buffer>> = {
   'utf-16le': Buffer.of(0x0a, 0),
   'utf-16be': Buffer.of(0, 0x0a),
 }
-const BINARY_ENCODING_HINT = 'add --encoding binary if this is intended'
 
 export class InputLines implements LineLocation {
   readonly #options: InputLinesOptions
@@ -42,15 +39,9 @@ export class InputLines implements LineLocation {
   /** Converts a line to UTF-8; `null` = lines are not changed. */
   #toUtf8: ((line: Buffer) => Buffer) | null = null
   #lineNumber = 0
-  /**
-   * Whether the carriage return warning may still be printed. It appears once per input, only with `--encoding auto`.
-   */
-  #mayWarnOfCarriageReturn: boolean
-  #mayWarnOfInvalidUtf8: boolean
 
   constructor(options: InputLinesOptions) {
     this.#options = options
-    this.#mayWarnOfCarriageReturn = this.#mayWarnOfInvalidUtf8 = options.encoding === 'auto'
   }
 
   get source(): string | null {
@@ -81,21 +72,30 @@ export class InputLines implements LineLocation {
     if (this.#splitter === null) yield* this.#lines(this.#detectEncoding())
     const last = this.#splitter?.end() ?? null
     if (last === null) return
-    if (this.#toUtf8 !== null) return yield* this.#textLines(last)
+    let rest = this.#convert(last)
+    if (this.#lineNumber === 0 && this.#toUtf8 !== null) {
+      for (let at = rest.indexOf(CARRIAGE_RETURN); at !== -1; at = rest.indexOf(CARRIAGE_RETURN)) {
+        this.#lineNumber++
+        yield rest.subarray(0, at)
+        rest = rest.subarray(at + 1)
+      }
+    }
     this.#lineNumber++
-    if (this.#lineNumber === 1 && last.includes(CARRIAGE_RETURN))
-      this.#warnOfCarriageReturn('is the only line and contains carriage returns')
-    yield this.#warnIfSuspicious(last)
+    yield rest
   }
 
   *#lines(bytes: Buffer): Generator<Buffer, void, undefined> {
     for (const line of this.#splitter!.push(bytes)) {
-      if (this.#toUtf8 !== null) yield* this.#textLines(line)
-      else {
-        this.#lineNumber++
-        yield this.#warnIfSuspicious(line)
-      }
+      const converted = this.#convert(line)
+      this.#lineNumber++
+      yield converted
     }
+  }
+
+  #convert(line: Buffer): Buffer {
+    if (this.#toUtf8 === null) return line
+    const text = this.#toUtf8(line)
+    return text[text.length - 1] === CARRIAGE_RETURN ? text.subarray(0, -1) : text
   }
 
   /**
@@ -122,7 +122,8 @@ export class InputLines implements LineLocation {
 
   #createConverter({ name }: InputEncoding): ((line: Buffer) => Buffer) | null {
     if (name === 'bytes') return null
-    const invalidEncodingError = (): Error => invalidLine(this.#nextLocation, `is not ${name}`, ENCODING_HINT)
+    const hint = this.#options.isText ? ENCODING_HINT : ENCODING_HINT + BINARY_HINT
+    const invalidEncodingError = (): Error => invalidLine(this.#nextLocation, `is not ${name}`, hint)
     if (name === 'utf-8') {
       return (line) => {
         if (isUtf8(line)) return line
@@ -137,46 +138,5 @@ export class InputLines implements LineLocation {
         throw invalidEncodingError()
       }
     }
-  }
-
-  /** Converts a line to UTF-8 and splits it further at `\r`, which is the line ending of classic Mac OS. */
-  *#textLines(bytes: Buffer): Generator<Buffer, void, undefined> {
-    const text = this.#toUtf8!(bytes)
-    const end = text.at(-1) === CARRIAGE_RETURN ? text.length - 1 : text.length
-    let start = 0
-    for (let at = text.indexOf(CARRIAGE_RETURN); at !== -1 && at < end; at = text.indexOf(CARRIAGE_RETURN, start)) {
-      this.#lineNumber++
-      yield text.subarray(start, at)
-      start = at + 1
-    }
-    this.#lineNumber++
-    yield text.subarray(start, end)
-  }
-
-  /** Returns the line unchanged, and warns if it looks like text in another encoding. */
-  #warnIfSuspicious(line: Buffer): Buffer {
-    if (this.#mayWarnOfCarriageReturn && line.at(-1) === CARRIAGE_RETURN)
-      this.#warnOfCarriageReturn('ends with a carriage return')
-    if (this.#mayWarnOfInvalidUtf8 && !isUtf8(line)) {
-      this.#mayWarnOfInvalidUtf8 = false
-      const hint = `specify the encoding if it is text, such as --encoding windows-1252; ${BINARY_ENCODING_HINT}`
-      this.#options.onWarning({
-        code: 'NOT_UTF8',
-        message: `${lineText(this)} is not UTF-8 and is stored unchanged`,
-        hint,
-      })
-    }
-    return line
-  }
-
-  #warnOfCarriageReturn(problem: string): void {
-    if (!this.#mayWarnOfCarriageReturn) return
-    this.#mayWarnOfCarriageReturn = false
-    const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${BINARY_ENCODING_HINT}`
-    this.#options.onWarning({
-      code: 'CARRIAGE_RETURN',
-      message: `${lineText(this)} ${problem}, stored as part of the record`,
-      hint,
-    })
   }
 }

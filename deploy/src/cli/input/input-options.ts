@@ -1,7 +1,9 @@
 /** The options with which `produce` and `queue put` read their input. */
 
+import { extname } from 'node:path'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
+import { expandEscapes } from '../output/record-format.ts'
 import { type EncodeFlags, encodedPartsOf } from '../schema/encode-flags.ts'
 import { CSV_FLAGS, type CsvOptions } from './csv/csv-options.ts'
 import { type InputFormat, type InputHeader, type InputRules, isJsonInput, type LineLocation } from './input-record.ts'
@@ -15,7 +17,7 @@ export interface InputOptions extends EncodeFlags, CsvOptions, Pick<ClusterOptio
   /** `auto`, `binary` or a name that `TextDecoder` knows. */
   readonly encoding: string
   readonly skipLines?: number
-  /** Default: `lines`. */
+  /** Default: by the name of each file; see {@link formatOf}. */
   readonly format?: InputFormat
   readonly keySeparator?: string
   readonly keyField?: string
@@ -23,14 +25,35 @@ export interface InputOptions extends EncodeFlags, CsvOptions, Pick<ClusterOptio
   readonly quiet?: true
 }
 
-/** Builds the rules for converting lines to records. Errors: `USAGE` for options that contradict each other. */
+const FORMATS_BY_EXTENSION: ReadonlyMap<string, InputFormat> = new Map([
+  ['.csv', 'csv'],
+  ['.tsv', 'csv'],
+  ['.json', 'json'],
+  ['.jsonl', 'json-lines'],
+  ['.ndjson', 'json-lines'],
+])
+
+/** Returns the format of one input. Options that apply only to plain lines take precedence over its name. */
+export function formatOf(options: Partial<InputOptions>, source: string | null): InputFormat {
+  const isPlain = options.keySeparator !== undefined || options.encoding === 'binary'
+  const named = isPlain ? undefined : FORMATS_BY_EXTENSION.get(extname(source ?? '').toLowerCase())
+  return options.format ?? named ?? 'lines'
+}
+
+/**
+ * Builds the rules for converting lines to records, with the format of the first input.
+ * Errors: `USAGE` for options that contradict each other.
+ */
 export function inputRulesFromOptions(
   options: InputOptions & { readonly partition?: number },
   key?: string,
 ): InputRules {
-  const { format = 'lines', keySeparator, keyField, partition } = options
+  const { keySeparator, keyField, partition, file = [null] } = options
+  const formats = file.map((source) => formatOf(options, source))
+  const format = formats[0]!
   for (const [name, flag] of Object.entries(CSV_FLAGS)) {
-    if (format !== 'csv' && name in options) throw usageError(`${flag} requires --format csv`, 'add --format csv')
+    if (!formats.includes('csv') && name in options)
+      throw usageError(`${flag} requires --format csv`, 'add --format csv')
   }
   if (keySeparator !== undefined && format !== 'lines') {
     throw usageError(
@@ -55,7 +78,7 @@ export function inputRulesFromOptions(
   const rules: InputRules = {
     format,
     key: key === undefined ? null : Buffer.from(key),
-    keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
+    keySeparator: keySeparator === undefined ? null : Buffer.from(expandEscapes(keySeparator)),
     keyField: keyField ?? null,
     headers: (options.header ?? []).map(parseHeader),
     partition,

@@ -1,5 +1,3 @@
-/** The interface of the input formats of `produce` and `queue put`. */
-import type { Warning } from '../../diagnostics/warning.ts'
 import type { LineLocation } from './input-record.ts'
 import type { EncodingChoice } from './text-encoding.ts'
 
@@ -19,5 +17,4 @@ export interface ReaderOptions {
   /** The caller discards the items up to this line, so they need not be valid. */
   readonly skipLines: number
   readonly itemBytesMax: number
-  readonly onWarning: (warning: Warning) => void
 }

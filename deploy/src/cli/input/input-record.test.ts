@@ -81,19 +81,19 @@ test('jsonl carries arbitrary bytes, tombstones and repeated headers', () => {
   ])
 })
 
-test('JSON that becomes a key or a value keeps its source text', () => {
-  for (const text of [
-    '653247040368672769',
-    '1.10',
-    '1e400',
-    '-0',
-    '{ "b":1,  "2":"\\u00e9", "b":1.0 }',
-    '[1, 653247040368672769 ]',
+test('JSON keeps its source text, except for the layout of a key', () => {
+  for (const [text, key = text] of [
+    ['653247040368672769'],
+    ['1.10'],
+    ['1e400'],
+    ['-0'],
+    ['{ "b":1,  "2":"\\u00e9", "b":1.0 }', '{"b":1,"2":"é","b":1.0}'],
+    ['[1, 653247040368672769 ]', '[1,653247040368672769]'],
   ]) {
     const record = read(`{"key":${text},"value":${text}}`, JSONL)
-    assert.deepEqual([String(record.key), String(record.value)], [text, text])
-    assert.equal(String(read(`{"value":{"id":${text}}}`, { ...JSONL, keyField: 'id' }).key), text)
-    assert.equal(String(read(`{"a":1,"a":2,"id":${text}}`, { ...LINES, keyField: 'id' }).key), text)
+    assert.deepEqual([String(record.key), String(record.value)], [key, text])
+    assert.equal(String(read(`{"value":{"id":${text}}}`, { ...JSONL, keyField: 'id' }).key), key)
+    assert.equal(String(read(`{"a":1,"a":2,"id":${text}}`, { ...LINES, keyField: 'id' }).key), key)
   }
   assert.equal(String(read('{"value":"\\u00e9\\n\\"x\\""}', JSONL).value), 'é\n"x"')
 })

@@ -4,8 +4,10 @@
  * A CSV row or an item of a JSON array arrives here as a plain line of JSON.
  *
  * A JSON value that becomes a key, value or header is copied as source text, because parsing would round long numbers.
+ * A key loses its white space, so that its identity does not depend on the layout of a file.
  */
-import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
+import { type JsonMember, jsonItems, jsonMembers, nearestName, unitHint } from '@stratalog/proto'
+import { compactJson } from '@stratalog/proto/json-text'
 import type { RecordPart, SchemaKey } from '@stratalog/registry'
 import { CommandError } from '../../diagnostics/command-error.ts'
 
@@ -30,11 +32,14 @@ export interface InputRecord {
   readonly headers: readonly InputHeader[]
   readonly timestamp: number | undefined
   readonly partition: number | undefined
+  /** Present if the line was exported from a topic. */
+  readonly offset?: number
   /** Once encoded, these replace `key` and `value`. Absent if there are none. */
   readonly jsonParts?: readonly JsonPart[]
 }
 
-export type InputFormat = 'lines' | 'jsonl' | 'csv' | 'json-array' | 'whole'
+/** `json` and `json-lines` follow only from the name of a file. Unlike `jsonl`, they hold plain values. */
+export type InputFormat = 'lines' | 'jsonl' | 'csv' | 'json-array' | 'whole' | 'json' | 'json-lines'
 
 /** Rules for converting lines to records. */
 export interface InputRules {
@@ -95,6 +100,7 @@ export function readInputRecord(line: Buffer, location: LineLocation, rules: Inp
   if (text.trim() === '') return null
   if (rules.format === 'jsonl') return jsonRecord(text, location, rules)
   if (rules.keyField !== null) return recordWithKeyField(line, text, location, rules)
+  if (rules.format === 'json-lines') checkJson(text, location)
   const record = plainRecord(line, location, rules)!
   return withJsonParts(record, rules, (part) => String(record[part]))
 }
@@ -149,11 +155,16 @@ function jsonRecord(text: string, location: LineLocation, rules: InputRules): In
       : new Map([['key', keyTextOf(valueMembers(value, location), rules.keyField, location)]])
   const jsonKey = readJsonPart(keyFields, 'key', location, rules)
   const jsonValue = readJsonPart(fields, 'value', location, rules)
+  const timestamp = readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location)
+  const isExported = fields.has('offset')
+  const hint = isExported ? null : unitHint(timestamp ?? 0)
+  if (hint !== null) throw invalidLine(location, `has the timestamp ${timestamp}, which is not in ms`, hint)
   const record = {
+    ...(isExported && { offset: Number(fields.get('offset')) }),
     key: readBytes(keyFields, 'key', location),
     value,
     headers: [...rules.headers, ...readHeaders(fields.get('headers') ?? 'null', location)],
-    timestamp: readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location),
+    timestamp,
     partition: readInteger(fields, 'partition', INT32_MAX, location) ?? rules.partition,
   }
   if (jsonKey === null && jsonValue === null) return record
@@ -211,7 +222,7 @@ function readBytes(fields: Fields, name: string, location: LineLocation): Buffer
 
 function bytesOf(text: string, name: string, location: LineLocation): Buffer | null {
   if (text === 'null') return null
-  if (!text.startsWith('"')) return Buffer.from(text)
+  if (!text.startsWith('"')) return Buffer.from(name === 'key' && /^[{[]/.test(text) ? compactJson(text) : text)
   const content = parseJsonString(text)
   if (!LONE_SURROGATE.test(content)) return Buffer.from(content)
   throw invalidLine(location, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)

@@ -15,15 +15,13 @@ const NO_SCHEMAS = { selectedCodec: () => null } as unknown as RecordEncoder
 const ARRAY: Options = { format: 'json-array' }
 const AS_TEXT: Options = { separator: ',', headerLine: 1, columnType: [{ name: null, type: 'string' }] }
 
-/** Returns the warnings and the items in order, and an error last. Each warning and error includes its hint. */
+/** Returns the items in order, and last an error with its hint. */
 async function readChunks(chunks: Iterable<Buffer>, given: Options, itemCountMax = Infinity): Promise<string[]> {
   const options = { format: 'csv', encoding: 'auto', ...given } as InputOptions
   const results: string[] = []
-  const open = await readerFactory(options, inputRulesFromOptions(options), NO_SCHEMAS, ({ code, message, hint }) => {
-    results.push(`${code}: ${message}; ${hint}`)
-  })
+  const [reader] = await readerFactory(options, inputRulesFromOptions(options), NO_SCHEMAS)(given.file?.[0] ?? null, 0)
   try {
-    for await (const batch of open(null, 0).read(Readable.from(chunks))) {
+    for await (const batch of reader.read(Readable.from(chunks))) {
       for (const item of batch) if (item.length > 0) results.push(String(item))
       if (results.length >= itemCountMax) break
     }
@@ -72,12 +70,10 @@ test('the forms that spreadsheets save give the same records', async () => {
     [table(',').replace('id,name', 'a,a'), { columns: ['id', 'name'], headerLine: 1 }],
   ]
   for (const [input, options] of inputs) assert.deepEqual(await read(input, options), expected, String(input))
-  for (const title of ['Orders, 2026\nby day\n', 'Orders;\n;\n']) {
-    const [warning, ...rows] = await read(title + table(';'))
-    assert.match(warning!, /^CSV_TITLE_SKIPPED: line 3 .*--header-line 3/)
-    assert.deepEqual(rows, expected)
-  }
-  assert.equal((await read('From,May\nTo,June\n\na,b,c\n1,2,3\n'))[1], '{"a":1,"b":2,"c":3}')
+  for (const title of ['Orders, 2026\nby day\n', 'Orders;\n;\n'])
+    assert.deepEqual(await read(title + table(';')), expected)
+  for (const input of ['From,May\nTo,June\n\na,b,c\n1,2,3\n', 'name\nDoe, Jo\nRoe, Al\n', 'a,,b,\nx,y,z,w\nk,l,m,n\n'])
+    assert.match((await read(input))[0]!, /^INPUT_INVALID: line \d may be the header, but so may line 1.*--header-line/)
   assert.deepEqual(await read(''), [])
 })
 
@@ -130,10 +126,18 @@ test('a first column without a name is the index', async () => {
   assert.deepEqual(await read(',a\n0,x\n1,y\n'), ['{"index":0,"a":"x"}', '{"index":1,"a":"y"}'])
 })
 
-test('JSON that is read as lines causes a warning, and can be read as a whole', async () => {
+test('a .json file has one array, or values in any layout', async () => {
+  const named = { format: undefined, file: ['a.JSON'] } as unknown as Options
+  for (const input of ['[{"a":1},\n{"a":2}]', '{"a":1}\r\n\r\n{"a":2}', '{\n "a": 1\n}\n{\n "a": 2\n}\n'])
+    assert.deepEqual(await read(input, named), ['{"a":1}', '{"a":2}'])
+  assert.match((await read('{"a":1}\n{"a":\n', named))[1]!, /item 2 \(line 2\) is not closed/)
+  assert.match((await read('{"a":1},\n', named))[0]!, /item 1 \(line 1\) of a.JSON is not JSON/)
+})
+
+test('JSON that is not one value per line needs --format', async () => {
   const lines = { format: undefined } as unknown as Options
-  assert.match((await read('[{"a":1},{"a":2}]', lines))[0]!, /^INPUT_FORMAT.*--format json-array/)
-  assert.match((await read('{\n  "a": 1\n}\n', lines))[0]!, /^INPUT_FORMAT.*--format whole/)
+  assert.match((await read('[{"a":1},{"a":2}]', lines))[0]!, /^INPUT_INVALID.*--format json-array/)
+  assert.match((await read('{\n  "a": 1\n}\n', lines))[0]!, /^INPUT_INVALID.*--format whole/)
   assert.deepEqual(await read('{\n  "a": 1\n}\n', { format: 'whole' }), ['{\n  "a": 1\n}\n'])
 })
 

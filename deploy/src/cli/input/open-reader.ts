@@ -1,14 +1,14 @@
-/** Selects the reader for `--format`, and notices input that is probably in another format than lines. */
+/** Selects the reader for the format of each input. */
 
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import type { RecordEncoder } from '../schema/record-encoder.ts'
 import type { Column } from './csv/column-types.ts'
 import { InputLines } from './input-lines.ts'
-import { type InputOptions, RECORD_BYTES_MAX } from './input-options.ts'
+import { formatOf, type InputOptions, RECORD_BYTES_MAX } from './input-options.ts'
 import type { InputReader, ReaderOptions } from './input-reader.ts'
 import { type InputRules, invalidLine, isJsonInput, isJsonText, JSON_ARRAY_HINT } from './input-record.ts'
-import { JsonArrayReader } from './json-array-reader.ts'
+import { JsonReader } from './json-reader.ts'
 import { decodeText } from './text-chunks.ts'
 import { checkEncoding } from './text-encoding.ts'
 
@@ -41,44 +41,35 @@ class WholeReader implements InputReader {
 }
 
 /** @param inputIndex zero-based. */
-export type OpenReader = (source: string | null, inputIndex: number) => InputReader
+export type OpenReader = (source: string | null, inputIndex: number) => Promise<[InputReader, InputRules]>
 
+const WHOLE_HINT = 'add --format whole to read all of it as one record'
 const ARRAY_START = /^\s*\[\s*(?:\{|$)/
-const OBJECT_START = /^\s*\{\s*$/
-const JSON_NAME = /\.json$/i
-const CSV_NAME = /\.[ct]sv$/i
-const LINES_HINT = 'or --format lines if each line is a record'
+const OBJECT_START = /^\s*\{\s*(?:$|".*,\s*$)/
+/** The start of a line that `consume`, `replay` or the HTTP API has exported. */
+const RECORD_START = /^\{(?:"topic":"[^"]*",)?"partition":\d+,"offset":\d+,(?:"leaderEpoch":\d+,)?"timestamp":/
 
-/** Returns a function that creates the reader for each input of one command. */
-export async function readerFactory(
-  options: InputOptions,
-  rules: InputRules,
-  encoder: RecordEncoder,
-  onWarning: ReaderOptions['onWarning'],
-): Promise<OpenReader> {
-  const common = { encoding: checkEncoding(options.encoding), itemBytesMax: RECORD_BYTES_MAX, onWarning }
-  const create = await constructorFor(options, rules, encoder)
-  return (source, inputIndex) =>
-    create({ ...common, source, skipLines: inputIndex === 0 ? (options.skipLines ?? 0) : 0 })
-}
-
-async function constructorFor(
-  options: InputOptions,
-  rules: InputRules,
-  encoder: RecordEncoder,
-): Promise<(options: ReaderOptions) => InputReader> {
-  if (rules.format === 'json-array') return (each) => new JsonArrayReader(each)
-  if (rules.format === 'whole') return (each) => new WholeReader(each, isJsonInput(rules))
-  if (rules.format !== 'csv') return (each) => new LineReader(each, rules, options.format !== undefined)
-  const { CsvReader } = await import('./csv/csv-reader.ts')
+/** Returns a function that creates the reader and the rules for each input of one command. */
+export function readerFactory(options: InputOptions, commonRules: InputRules, encoder: RecordEncoder): OpenReader {
+  const encoding = checkEncoding(options.encoding)
   const codecs = { key: encoder.selectedCodec('key'), value: encoder.selectedCodec('value') }
   const onInferred = (columns: readonly Column[]): void => {
     const types = columns.map(({ name, type }) => `${name}=${type}`)
     if (options.output === 'table' && options.quiet !== true)
       writeDiagnostic(`inferred types: ${escapeLine(types.join(', '))}\n`)
   }
-  const typing = { codecs, keyField: rules.keyField, inferredTypes: new Map(), onInferred }
-  return (each) => new CsvReader({ ...options, ...each, ...typing })
+  const typing = { codecs, keyField: commonRules.keyField, inferredTypes: new Map(), onInferred }
+  return async (source, inputIndex) => {
+    const format = formatOf(options, source)
+    const rules = { ...commonRules, format }
+    const skipLines = inputIndex === 0 ? (options.skipLines ?? 0) : 0
+    const each = { encoding, itemBytesMax: RECORD_BYTES_MAX, source, skipLines }
+    if (format === 'json' || format === 'json-array') return [new JsonReader(each, format === 'json-array'), rules]
+    if (format === 'whole') return [new WholeReader(each, isJsonInput(rules)), rules]
+    if (format !== 'csv') return [new LineReader(each, rules, options.format !== undefined), rules]
+    const { CsvReader } = await import('./csv/csv-reader.ts')
+    return [new CsvReader({ ...options, ...each, ...typing }), rules]
+  }
 }
 
 class LineReader extends InputLines implements InputReader {
@@ -94,7 +85,6 @@ class LineReader extends InputLines implements InputReader {
   }
 
   async *read(chunks: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Buffer>, void, undefined> {
-    if (CSV_NAME.test(this.source ?? '')) this.#warn('has the name of a CSV file', 'add --format csv to read its rows')
     for await (const chunk of chunks) yield this.lineNumber === 0 ? this.#checked(this.push(chunk)) : this.push(chunk)
     yield this.#checked(this.end())
   }
@@ -106,23 +96,15 @@ class LineReader extends InputLines implements InputReader {
     }
   }
 
+  /** Rejects an input that is probably not one value per line, unless `--format` says so. */
   #checkFirstLine(text: string): void {
-    const isJsonFile = JSON_NAME.test(this.source ?? '')
-    const isArray = (isJsonFile ? /^\s*\[/ : ARRAY_START).test(text)
-    if (!isArray && !(isJsonFile ? /^\s*\{/ : OBJECT_START).test(text)) return
-    if (isJsonText(text)) {
-      if (isArray) this.#warn('begins with a JSON array', JSON_ARRAY_HINT)
-      return
-    }
-    const problem = `begins a JSON ${isArray ? 'array' : 'object'} that spans several lines`
-    const hint = isArray ? JSON_ARRAY_HINT : 'add --format whole to read all of it as one record'
-    if (isJsonInput(this.#rules) && this.#rules.keySeparator === null) throw invalidLine(this, problem, hint)
-    this.#warn(problem, hint)
-  }
-
-  #warn(problem: string, hint: string): void {
-    if (this.#isFormatGiven) return
-    const message = `${this.source ?? 'the input'} ${problem}, but is read as one record per line`
-    this.#options.onWarning({ code: 'INPUT_FORMAT', message, hint: `${hint}, ${LINES_HINT}` })
+    const [isArray, isObject] = [ARRAY_START.test(text), OBJECT_START.test(text)]
+    if (this.#rules.keySeparator !== null || (this.#isFormatGiven && !isJsonInput(this.#rules))) return
+    const hint = (other: string): string => `${other}, or --format lines if each line is a value`
+    if (isObject) throw invalidLine(this, 'begins a JSON object that spans several lines', hint(WHOLE_HINT))
+    if (this.#isFormatGiven ? isArray && !isJsonText(text) : isArray && this.#rules.format === 'lines')
+      throw invalidLine(this, 'begins a JSON array', hint(JSON_ARRAY_HINT))
+    if (!this.#isFormatGiven && RECORD_START.test(text))
+      throw invalidLine(this, 'is an exported record', hint('add --format jsonl to restore its key, value and headers'))
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Determines the encoding of an input from `--encoding` or its byte order mark. An input with neither is read as raw
- * bytes, or as UTF-8 if it must be text. Such an input is rejected if it looks like UTF-16.
+ * Determines the encoding of an input from `--encoding` or its byte order mark. An input with neither is read as UTF-8,
+ * and is rejected if it looks like UTF-16.
  */
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 
@@ -20,6 +20,7 @@ interface ByteOrderMark {
 }
 
 export const ENCODING_HINT = 'specify its encoding, such as --encoding windows-1252'
+export const BINARY_HINT = ', or --encoding binary to store its bytes unchanged'
 const UNSUPPORTED_UTF32 = 'utf-32'
 /** Longer marks come first, because the UTF-32 mark starts with the UTF-16 mark. */
 const BYTE_ORDER_MARKS: readonly ByteOrderMark[] = [
@@ -55,7 +56,7 @@ export function isPartialByteOrderMark(head: Buffer): boolean {
 /**
  * Determines the encoding of an input.
  * @param head the first bytes of the input.
- * @param mustBeText whether the input must be text, as JSON must.
+ * @param mustBeText whether `--encoding binary` is ruled out, as for JSON.
  * @param source the input's name for error messages.
  * Errors: `INPUT_INVALID` if the byte order mark contradicts the choice, or if the input looks like UTF-16 without one.
  */
@@ -77,10 +78,10 @@ export function encodingOf(
   if (choice !== 'auto') return { name: choice === 'utf-16' ? 'utf-16le' : choice, markBytes: 0 }
   const unmarked = detectUtf16WithoutMark(head)
   if (unmarked !== null) {
-    const bytes = mustBeText ? '' : ', or --encoding binary to store its bytes unchanged'
+    const bytes = mustBeText ? '' : BINARY_HINT
     throw invalid(`${input} looks like ${unmarked} without a byte order mark`, `add --encoding ${unmarked}${bytes}`)
   }
-  return { name: mustBeText ? 'utf-8' : 'bytes', markBytes: 0 }
+  return { name: 'utf-8', markBytes: 0 }
 }
 
 /** Detects UTF-16 without a byte order mark. In text of Latin letters, every second byte is zero. */

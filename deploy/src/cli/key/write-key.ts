@@ -10,13 +10,13 @@ import { type InputRules, invalidLine, isJsonInput, type LineLocation, readInput
 import { readerFactory } from '../input/open-reader.ts'
 import { printDone } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
-import { printWarning } from '../output/warning.ts'
 import { encodedPartsOf } from '../schema/encode-flags.ts'
 import { argumentBytes, type KeyOptions, type OpenKey, withKey } from './open-key.ts'
 
 interface WriteOptions extends KeyOptions, Pick<AppendOptions, 'ifVersion'> {
   readonly header?: readonly string[]
   readonly format?: 'raw' | 'lines' | 'jsonl'
+  readonly encoding?: string
 }
 
 type InputItem = readonly [bytes: Buffer, location: LineLocation]
@@ -35,6 +35,8 @@ export async function appendKey(
   if (values.length > 0 && options.format !== undefined) {
     throw usageError('--format applies only to standard input', 'omit either --format or the values')
   }
+  if (options.encoding !== undefined && (options.format ?? 'raw') === 'raw')
+    throw usageError('--encoding applies only to lines', 'add --format lines or --format jsonl')
   const rules: InputRules = {
     format: options.format === 'jsonl' ? 'jsonl' : 'lines',
     keySeparator: null,
@@ -86,17 +88,14 @@ function argumentItem(text: string, index: number): InputItem {
 async function* inputItems(
   { encoder }: OpenKey,
   rules: InputRules,
-  { format = 'raw', output }: WriteOptions,
+  { format = 'raw', encoding = 'auto', output }: WriteOptions,
 ): AsyncGenerator<InputItem> {
   if (format === 'raw') {
     const value = await buffer(inputChunks())
     if (value.length > 0) yield [value, { source: null, lineNumber: 1, label: 'standard input' }]
     return
   }
-  const openReader = await readerFactory({ encoding: 'auto', format, output }, rules, encoder, (warning) =>
-    printWarning(warning, output),
-  )
-  const reader = openReader(null, 0)
+  const [reader] = await readerFactory({ encoding, format, output }, rules, encoder)(null, 0)
   for await (const lines of reader.read(inputChunks())) {
     for (const line of lines) yield [line, reader]
   }

@@ -142,6 +142,13 @@ const PLACEHOLDERS: Record<string, Placeholder> = {
 
 const ESCAPES: Record<string, string> = { n: '\n', t: '\t', r: '\r', '0': '\0', '\\': '\\' }
 
+/** Replaces the escapes `\n`, `\t`, `\r`, `\0`, `\\` and `\xHH`, as kcat does. */
+export function expandEscapes(text: string): string {
+  return text.replace(/\\(?:x([0-9a-fA-F]{2})|(.))/gs, (match, hex: string | undefined, letter: string) =>
+    hex === undefined ? (ESCAPES[letter] ?? match) : String.fromCharCode(Number.parseInt(hex, 16)),
+  )
+}
+
 function templateFormat(template: string, isTerminal: boolean): RecordFormat {
   const parsed = parseTemplate(template)
   const pieces = parsed.map((piece): string | Placeholder =>
@@ -165,15 +172,13 @@ function parseTemplate(template: string): (string | Placeholder)[] {
     'text, raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
   if (!template.includes('%'))
     throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${validFormats}`)
-  return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {
+  return [...template.matchAll(/%(.?)|\\x[0-9a-fA-F]{2}|\\.?|[^%\\]+/gs)].map(([text, letter]) => {
     if (letter !== undefined) {
       const piece = PLACEHOLDERS[letter]
       if (piece === undefined)
         throw usageError(`--format has the unknown placeholder %${letter}`, `use ${validFormats}`)
       return piece
     }
-    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
-    if (escaped !== undefined) return ESCAPES[escaped] ?? text
-    return text
+    return expandEscapes(text)
   })
 }

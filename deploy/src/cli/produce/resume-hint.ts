@@ -5,6 +5,7 @@ import { formatCount } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
+import { formatOf, type InputOptions } from '../input/input-options.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
 /**
@@ -14,13 +15,14 @@ export function withResumeHint(
   error: unknown,
   acknowledgedPosition: InputPosition | null,
   inputs: readonly InputSource[],
-  { acks, format, skipLines = 0 }: { readonly acks?: string; readonly format?: string; readonly skipLines?: number },
+  options: Partial<InputOptions> & { readonly acks?: string },
 ): unknown {
   if (!(error instanceof CommandError) && !isStratalogError(error)) return error
+  const { acks, skipLines = 0 } = options
   const { code, message, metadata } = error
   const { inputIndex, lineNumber } = acknowledgedPosition ?? { inputIndex: 0, lineNumber: skipLines }
   const file = inputs[inputIndex]?.name ?? null
-  const unit = format === 'json-array' ? 'item' : 'line'
+  const unit = ['json', 'json-array'].includes(formatOf(options, file)) ? 'item' : 'line'
   const line = `${unit} ${formatCount(lineNumber)}${inputs.length > 1 ? ` of ${file ?? 'standard input'}` : ''}`
   const deliveryVerb = acks === 'none' ? 'sent' : 'acknowledged'
   const isNothingAcknowledged = acknowledgedPosition === null

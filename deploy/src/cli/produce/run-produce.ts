@@ -17,7 +17,6 @@ import { checkEncoding } from '../input/text-encoding.ts'
 import { formatProduceProgress, ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
-import { printWarning } from '../output/warning.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
 import { RecordEncoder } from '../schema/record-encoder.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -73,7 +72,6 @@ class InputSender {
       compression: options.compression,
       lingerMs: LINGER_MS,
       recordBytesMax: RECORD_BYTES_MAX,
-      onWarning: (warning) => printWarning(warning, options.output),
       onError: ({ error }) => {
         this.#failure ??= error
       },
@@ -113,13 +111,11 @@ class InputSender {
 
   async #sendAll(): Promise<void> {
     const { inputs, options, inputRules, encoder } = this.#request
-    const openReader = await readerFactory(options, inputRules, encoder, (warning) =>
-      printWarning(warning, options.output),
-    )
+    const openReader = readerFactory(options, inputRules, encoder)
     for (const [index, input] of inputs.entries()) {
-      const lines = openReader(input.name, index)
+      const [lines, rules] = await openReader(input.name, index)
       for await (const batch of lines.read(this.#chunksOf(input))) {
-        await this.#sendLines(batch, lines, index)
+        await this.#sendLines(batch, lines, rules, index)
         this.#throwIfFailed()
       }
       checkSkipLines(index === 0 ? (options.skipLines ?? 0) : 0, lines)
@@ -133,12 +129,17 @@ class InputSender {
     }
   }
 
-  async #sendLines(completeLines: Iterable<Buffer>, lines: LineLocation, inputIndex: number): Promise<void> {
-    const { topic, inputRules, encoder, options } = this.#request
+  async #sendLines(
+    completeLines: Iterable<Buffer>,
+    lines: LineLocation,
+    rules: InputRules,
+    inputIndex: number,
+  ): Promise<void> {
+    const { topic, encoder, options } = this.#request
     const skipLines = inputIndex === 0 ? (options.skipLines ?? 0) : 0
     for (const line of completeLines) {
       if (lines.lineNumber <= skipLines) continue
-      const content = readInputRecord(line, lines, inputRules)
+      const content = readInputRecord(line, lines, rules)
       if (content === null) {
         this.emptyLineCount++
         continue

@@ -10,7 +10,6 @@ import { SendBatchError } from '@stratalog/producer'
 import { pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { interruptedError, usageError } from '../../diagnostics/command-error.ts'
-import type { Warning } from '../../diagnostics/warning.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
 import { checkSkipLines, type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
 import {
@@ -19,7 +18,6 @@ import {
   type InputRules,
   invalidLine,
   type LineLocation,
-  lineText,
   readInputRecord,
 } from '../input/input-record.ts'
 import { readerFactory } from '../input/open-reader.ts'
@@ -27,7 +25,6 @@ import { checkEncoding } from '../input/text-encoding.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { printWarning } from '../output/warning.ts'
 import { findInputs, type InputSource, readInput } from '../produce/input-source.ts'
 import { withResumeHint } from '../produce/resume-hint.ts'
 import { RecordEncoder } from '../schema/record-encoder.ts'
@@ -49,7 +46,6 @@ interface JobInputOptions {
   readonly rules: InputRules
   readonly encoder: RecordEncoder
   readonly signal: AbortSignal
-  readonly onWarning: (warning: Warning) => void
 }
 
 /** Maximum jobs per batch. It equals the broker's limit on delayed jobs per request. */
@@ -58,7 +54,6 @@ const BATCH_COUNT_MAX = 1000
 /** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
 class JobInput {
   readonly #options: JobInputOptions
-  #hasWarnedOfIgnoredFields = false
 
   constructor(options: JobInputOptions) {
     this.#options = options
@@ -70,11 +65,12 @@ class JobInput {
    * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
    */
   async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
-    const { inputs, options, rules, encoder, signal, onWarning } = this.#options
-    const openReader = await readerFactory(options, rules, encoder, onWarning)
+    const { inputs, options, rules, encoder, signal } = this.#options
+    const openReader = readerFactory(options, rules, encoder)
     for (const [index, input] of inputs.entries()) {
-      const lines = openReader(input.name, index)
-      for await (const batch of lines.read(readInput(input, signal))) yield* this.#batchesOf(batch, lines, index)
+      const [lines, inputRules] = await openReader(input.name, index)
+      for await (const batch of lines.read(readInput(input, signal)))
+        yield* this.#batchesOf(batch, lines, inputRules, index)
       checkSkipLines(this.#linesToSkip(index), lines)
     }
   }
@@ -86,6 +82,7 @@ class JobInput {
   async *#batchesOf(
     completeLines: Iterable<Buffer>,
     lines: LineLocation,
+    rules: InputRules,
     inputIndex: number,
   ): AsyncGenerator<InputJob[], void, undefined> {
     let batch: InputJob[] = []
@@ -93,7 +90,7 @@ class JobInput {
       for (const line of completeLines) {
         const { lineNumber } = lines
         if (lineNumber <= this.#linesToSkip(inputIndex)) continue
-        const record = readInputRecord(line, lines, this.#options.rules)
+        const record = readInputRecord(line, lines, rules)
         if (record === null) continue
         if (record.jsonParts?.[0]?.part === 'key')
           throw invalidLine(lines, 'has a key schema', 'the key of a job is text')
@@ -113,7 +110,7 @@ class JobInput {
 
   /** Extracts a job's key, value and headers from a record. Throws if they are not valid for a job. */
   #contentOf(
-    { key, value, headers, timestamp, partition }: InputRecord,
+    { key, value, headers, timestamp, partition, offset }: InputRecord,
     location: LineLocation,
   ): Omit<InputJob, 'inputPosition'> {
     if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
@@ -121,14 +118,12 @@ class JobInput {
       throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')
     const problem = headerProblem(headers)
     if (problem !== null) throw invalidLine(location, `has ${problem}`, 'a job has one value for each header')
-    if (!this.#hasWarnedOfIgnoredFields && (timestamp !== undefined || partition !== undefined)) {
-      this.#hasWarnedOfIgnoredFields = true
-      this.#options.onWarning({
-        code: 'FIELD_IGNORED',
-        message: `${lineText(location)} has a timestamp or a partition, which the queue assigns to its jobs`,
-        hint: 'use `stratalog produce` to keep them',
-      })
-    }
+    if (offset === undefined && (timestamp ?? partition) !== undefined)
+      throw invalidLine(
+        location,
+        'has a timestamp or a partition, which the queue assigns',
+        'remove them, or use `stratalog produce`',
+      )
     return { key: key?.toString() ?? null, value, headers }
   }
 }
@@ -253,7 +248,6 @@ export async function putJobs(name: string, values: readonly string[], options: 
   const inputs = values.length > 0 ? [] : await findInputs(options.file ?? [])
   using shutdown = new ShutdownSignal()
   const { signal } = shutdown
-  const onWarning = (warning: Warning): void => printWarning(warning, options.output)
   const report = new PutReport(name, options.output)
   await withQueue(name, options, async (queue) => {
     const putOptions = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
@@ -263,7 +257,7 @@ export async function putJobs(name: string, values: readonly string[], options: 
     const batches =
       values.length > 0
         ? await argumentBatches(values, inputRules, encoder)
-        : new JobInput({ inputs, options, rules: inputRules, encoder, signal, onWarning }).batches()
+        : new JobInput({ inputs, options, rules: inputRules, encoder, signal }).batches()
     // Validates the options and creates the queue before the first line arrives, which may take long.
     await queue.putMany([], { ...putOptions, signal })
     const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))

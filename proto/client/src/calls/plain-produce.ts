@@ -7,13 +7,12 @@ import {
   partitionForKey,
   StratalogError,
   stratalog,
+  unitHint,
 } from '@stratalog/proto'
 import { durabilityName } from '../admin/admin-messages.ts'
 import { checkRequest } from '../admin/admin-option-names.ts'
 import type { CallOptions, PlainAck, PlainProduce, PlainRecord } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
-import { warningReporter } from '../notices.ts'
-import { unitWarning } from '../timestamp-unit.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
 const { Acks } = stratalog.v1
@@ -40,7 +39,6 @@ export async function producePlain(
   const requestAcks = request.acks === 'leader' ? Acks.ACKS_LEADER : Acks.ACKS_ALL
   checkRequest('produceRecords', request)
   for (const record of records) checkRecord(topic, record)
-  warnOfTimestampUnit(client, request)
   const messages = records.map(toRecord)
   const acks = new Array<PlainAck>(records.length)
   const parts = await groupByPartition(client, request, options)
@@ -73,28 +71,17 @@ export async function producePlain(
 
 /**
  * Validates a record. An undefined value is rejected, because a tombstone must be an explicit null.
- * Errors: INVALID_RECORD, INVALID_CONFIG.
+ * Errors: INVALID_RECORD, INVALID_TIMESTAMP, INVALID_CONFIG.
  */
 function checkRecord(topic: string, record: PlainRecord): void {
   checkRequest('a record of produceRecords', record)
   for (const header of record.headers ?? []) checkRequest('a header of produceRecords', header)
+  const hint = unitHint(record.timestamp ?? 0)
+  if (hint !== null)
+    throw new StratalogError('INVALID_TIMESTAMP', `timestamp ${record.timestamp} is not in ms`, { topic, hint })
   if (record.value !== undefined) return
   const text = `a record for topic ${topic} has no value; a tombstone is \`value: null\``
   throw new StratalogError('INVALID_RECORD', text, { topic, metadata: { field: 'value' } })
-}
-
-/** Clients that have already been warned about the timestamp unit. Each client is warned only once. */
-const warnedClients = new WeakSet<RpcCaller>()
-
-function warnOfTimestampUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
-  if (warnedClients.has(client)) return
-  for (const { timestamp } of records) {
-    const warning = timestamp === undefined ? null : unitWarning(topic, timestamp)
-    if (warning === null) continue
-    warnedClients.add(client)
-    warningReporter(client.notices)(warning)
-    return
-  }
 }
 
 async function groupByPartition(

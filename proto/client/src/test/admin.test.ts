@@ -60,19 +60,13 @@ test('topics, configuration, offsets and the cluster, as plain values, from a re
   assert.deepEqual(await admin.listTopics(), [])
 })
 
-test('a timestamp in another unit is stored as sent, with one warning', async () => {
+test('a timestamp in another unit is rejected', async () => {
   await using broker = await startTestBroker()
-  const logged: object[] = []
-  const ignore = (): void => {}
-  const logger = { debug: ignore, info: ignore, error: ignore, warn: (particulars: object) => logged.push(particulars) }
-  await using client = createClient({ bootstrap: broker.bootstrap, logger })
+  await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'units' })
-  const timestamp = Math.floor(Date.now() / 1000)
-  for (let i = 0; i < 2; i++) {
-    const [ack] = await client.admin.produceRecords({ topic: 'units', records: [{ value: 'x', timestamp }] })
-    assert.equal(ack?.error, null)
-  }
-  const warnings = logged.filter((particulars) => 'code' in particulars && particulars.code === 'TIMESTAMP_UNIT')
-  assert.equal(warnings.length, 1)
-  assert.match(JSON.stringify(warnings[0]), /seconds/)
+  const records = [{ value: 'x', timestamp: Math.floor(Date.now() / 1000) }]
+  await assert.rejects(client.admin.produceRecords({ topic: 'units', records }), {
+    code: 'INVALID_TIMESTAMP',
+    hint: /seconds/,
+  })
 })

@@ -1,7 +1,7 @@
 /** Finds the header among the first rows of a CSV input, below any title rows, and checks its names. */
 import { shortText } from '@stratalog/proto'
 import type { ReaderOptions } from '../input-reader.ts'
-import { invalidLine, lineText } from '../input-record.ts'
+import { invalidLine } from '../input-record.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { type CsvRow, filledCount, isBlank } from './row-parser.ts'
 
@@ -20,7 +20,7 @@ const TITLE_COUNT_MAX = 20
 const DATA = /^[+-]?\d[\d.,:/T+ -]*Z?$/
 
 /**
- * Errors: `INPUT_INVALID` if the header looks like data, or has a name twice.
+ * Errors: `INPUT_INVALID` if the header is ambiguous, looks like data, or has a name twice.
  * @param sample has a row that is not blank.
  */
 export function findHeader(sample: readonly CsvRow[], options: CsvOptions & ReaderOptions): CsvHeader {
@@ -44,10 +44,9 @@ export function findHeader(sample: readonly CsvRow[], options: CsvOptions & Read
       throw invalidLine(location, `has the column ${quoted(name)} twice`, `${COLUMNS_HINT} ${lineNumber}`)
     if (name !== '') seen.add(name)
   }
-  if (row !== rows[0]) {
-    const message = `${lineText(location)} is taken as the header, and the lines above it are skipped as a title`
-    const hint = `add --header-line ${lineNumber} to confirm this, or give another line`
-    options.onWarning({ code: 'CSV_TITLE_SKIPPED', message, hint })
+  if (row !== rows[0] && !isBelowTitle(rows, rows.indexOf(row))) {
+    const hint = `add --header-line ${lineNumber} if the lines above it are a title, or else --header-line ${rows[0]!.lineNumber}`
+    throw invalidLine(location, `may be the header, but so may line ${rows[0]!.lineNumber}`, hint)
   }
   const cellCountMax = Math.max(names.length, median(rows.map(({ cells }) => cells.length)))
   // pandas and R write the labels of the rows in a first column without a name.
@@ -77,6 +76,18 @@ function titleCountOf(rows: readonly CsvRow[], sample: readonly CsvRow[]): numbe
         0,
         first.findIndex((count) => count * 2 > typicalCount),
       )
+}
+
+/**
+ * Whether the rows above `index` can only be a title: each has one cell, and the row names a column of numbers or dates.
+ */
+function isBelowTitle(rows: readonly CsvRow[], index: number): boolean {
+  const body = rows.slice(index + 1)
+  const namesData = (name: string | null, column: number): boolean => {
+    const values = body.flatMap(({ cells }) => cells[column]?.trim() || [])
+    return Boolean(name?.trim()) && values.length > 0 && values.every((value) => DATA.test(value))
+  }
+  return rows.slice(0, index).every((row) => filledCount(row) === 1) && rows[index]!.cells.some(namesData)
 }
 
 function median(numbers: readonly number[]): number {

@@ -5,7 +5,8 @@
  * and a duplicate field is rejected instead of overwritten. Parsing yields to the event loop every few hundred records.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
+import { type JsonMember, jsonItems, jsonMembers, nearestName, unitHint } from '@stratalog/proto'
+import { compactJson } from '@stratalog/proto/json-text'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ValueToEncode } from '../../../../service/schemas/records/record-types.ts'
@@ -88,6 +89,7 @@ function parseRecord(
     )
   }
   const timestampMs = integerOf(fields, 'timestamp', location, 1, Number.MAX_SAFE_INTEGER)
+  if (timestampMs !== null && !fields.has('offset')) checkTimestampUnit(timestampMs, `${location}.timestamp`)
   const partition = integerOf(fields, 'partition', location, 0, PARTITION_MAX)
   const headers = fields.get('headers')
   const unencoded = PARTS.flatMap((part) => unencodedOf(fields, part, location, defaults))
@@ -152,7 +154,15 @@ function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer |
   if (base64 !== undefined)
     return decodeBase64(base64.startsWith('"') ? parseJsonString(base64, location) : '?', `${location}Base64`)
   if (text === undefined || text === 'null') return null
-  return Buffer.from(text.startsWith('"') ? parseJsonString(text, location) : text)
+  if (text.startsWith('"')) return Buffer.from(parseJsonString(text, location))
+  // The identity of a key must not depend on the layout of the request.
+  return Buffer.from(name === 'key' ? compactJson(text) : text)
+}
+
+/** Errors: INVALID_REQUEST. */
+export function checkTimestampUnit(timestamp: number, location: string): void {
+  const hint = unitHint(timestamp)
+  if (hint !== null) throw invalidField(location, `${location} is ${timestamp}. ${hint}`)
 }
 
 /** Errors: INVALID_REQUEST. */

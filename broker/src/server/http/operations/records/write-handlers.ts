@@ -19,7 +19,7 @@ import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { assertUnconditional } from '../../preconditions.ts'
 import { recordEncoder } from './encode-records.ts'
-import { decodeBase64, readNewRecords } from './new-records.ts'
+import { checkTimestampUnit, decodeBase64, readNewRecords } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
 import { defaultSchemasOf } from './schema-fields.ts'
 import { withTraceContext } from './trace-headers.ts'
@@ -107,6 +107,7 @@ async function writeValue(
   parameters: Readonly<WriteValueParameters>,
 ): Promise<WrittenRecord> {
   const { topic, partition, timestamp } = parameters
+  if (timestamp !== undefined) checkTimestampUnit(timestamp, 'timestamp')
   // If the `content-encoding` header is copied to the record, the value stays encoded so that the two match.
   const keepsEncoding = parameters.headers.toLowerCase().split(',').includes('content-encoding')
   const record: PlainRecord = {

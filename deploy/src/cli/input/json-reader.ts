@@ -1,5 +1,6 @@
 /**
- * Reads the items of one JSON array, and holds one item in memory. Numbers are copied as source text.
+ * Reads the items of one JSON array, or else JSON values that each begin in a new line. Holds one item in memory. Numbers
+ * are copied as source text.
  *
  * A line can have any number of items, so `lineNumber` counts items, and a command resumes after an item.
  */
@@ -9,12 +10,15 @@ import { checkJson, invalidLine } from './input-record.ts'
 import { decodeText } from './text-chunks.ts'
 
 const WHITE_SPACE = ' \t\r\n'
-const FORMAT_HINT = 'the input must be one JSON array; omit --format for one value per line'
+const FORMAT_HINT = 'the input must be one JSON array; use --format lines for one value per line'
 
-export class JsonArrayReader implements InputReader {
+export class JsonReader implements InputReader {
   readonly source: string | null
   lineNumber = 0
   readonly #options: ReaderOptions
+  readonly #mustBeArray: boolean
+  /** Whether the items are top-level values. */
+  #isSequence = false
   #expected: 'array' | 'item' | 'rest of item' | 'nothing' = 'array'
   /** The line of the text that is being scanned, and the first line of the current item. */
   #textLine = 1
@@ -26,7 +30,8 @@ export class JsonArrayReader implements InputReader {
   #isInString = false
   #isEscaped = false
 
-  constructor(options: ReaderOptions) {
+  constructor(options: ReaderOptions, mustBeArray: boolean) {
+    this.#mustBeArray = mustBeArray
     this.source = options.source
     this.#options = options
   }
@@ -37,8 +42,11 @@ export class JsonArrayReader implements InputReader {
 
   async *read(chunks: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Buffer>, void, undefined> {
     for await (const text of decodeText(chunks, this.#options.encoding, this.source)) yield this.#items(text)
-    if (this.#expected === 'nothing' || this.#expected === 'array') return
-    throw this.#invalidText('is the last, and the JSON array is not closed', 'check whether the input is truncated')
+    if (this.#isSequence) yield this.#items('\n')
+    if (this.#isSequence ? this.#expected === 'item' : this.#expected === 'nothing' || this.#expected === 'array')
+      return
+    const open = this.#isSequence ? this.label : 'the JSON array'
+    throw this.#invalidText(`is the last, and ${open} is not closed`, 'check whether the input is truncated')
   }
 
   *#items(text: string): Generator<Buffer, void, undefined> {
@@ -53,10 +61,10 @@ export class JsonArrayReader implements InputReader {
       if (!this.#endsItem(char)) continue
       const item = this.#append(text.slice(start, at))
       this.#pending = ''
-      this.#expected = char === ',' ? 'item' : 'nothing'
+      this.#expected = char === ']' ? 'nothing' : 'item'
       if (this.lineNumber <= this.#options.skipLines) continue
       checkJson(item, this)
-      yield Buffer.from(compactJson(item))
+      yield Buffer.from(this.#isSequence && !/[\r\n]/.test(item) ? item : compactJson(item))
     }
     if (this.#expected === 'rest of item') this.#append(text.slice(start))
   }
@@ -65,12 +73,13 @@ export class JsonArrayReader implements InputReader {
   #startsItem(char: string): boolean {
     if (WHITE_SPACE.includes(char)) return false
     if (this.#expected === 'nothing') throw this.#invalidText('has text after the end of the JSON array', FORMAT_HINT)
-    if (this.#expected === 'array') {
+    if (this.#expected === 'array' && char !== '[' && !this.#mustBeArray) this.#isSequence = true
+    else if (this.#expected === 'array') {
       if (char !== '[') throw this.#invalidText('does not begin a JSON array', FORMAT_HINT)
       this.#expected = 'item'
       return false
     }
-    if (char === ']' && this.lineNumber === 0) {
+    if (char === ']' && this.lineNumber === 0 && !this.#isSequence) {
       this.#expected = 'nothing'
       return false
     }
@@ -80,14 +89,14 @@ export class JsonArrayReader implements InputReader {
     return true
   }
 
-  /** Reads a character of an item, or the comma or bracket that follows it. */
+  /** Reads a character of an item, or the comma, bracket or line break that follows it. */
   #endsItem(char: string): boolean {
     if (this.#isInString) {
       this.#isInString = this.#isEscaped || char !== '"'
       this.#isEscaped = !this.#isEscaped && char === '\\'
     } else if (char === '"') this.#isInString = true
     else if (char === '{' || char === '[') this.#depth++
-    else if (this.#depth === 0) return char === ',' || char === ']'
+    else if (this.#depth === 0) return this.#isSequence ? char === '\n' || char === '\r' : char === ',' || char === ']'
     else if (char === '}' || char === ']') this.#depth--
     return false
   }

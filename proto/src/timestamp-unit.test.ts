@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { unitHint, unitWarning } from './timestamp-unit.ts'
+import { unitHint } from './timestamp-unit.ts'
 
 const NOW_MS = Date.UTC(2026, 0, 31)
 
@@ -11,14 +11,8 @@ test('a unit is suggested if the timestamp is a plausible date only in that unit
   assert.match(unitHint(Date.UTC(1980, 0, 1) / 1000)!, /seconds/)
 })
 
-test('other dates cause no warning, however old', () => {
+test('other dates pass, however old', () => {
   for (const date of [0, 1_000, NOW_MS, Date.UTC(1980, 5, 1), Date.UTC(2000, 11, 31), Date.UTC(2150, 0, 1)]) {
     assert.equal(unitHint(date), null, String(date))
   }
-})
-
-test('the warning shows the date that the timestamp represents in milliseconds', () => {
-  assert.match(unitWarning('t', 1_769_817_600)!.message, /topic t has the timestamp 1769817600, which is 1970-01-21;/)
-  assert.match(unitWarning('t', 1_769_817_600_000_000)!.message, /which is in the year 58053;/)
-  assert.equal(unitWarning('t', NOW_MS), null)
 })
