@@ -210,6 +210,7 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a\n1.5\ninf\n', /^INPUT_INVALID: line 3 has "inf"/],
     ['a\n9\n#DIV/0!\n', /^INPUT_INVALID: line 3 /],
     ['a\n(9.50)\n(100.00)\n20.00\n', /^INPUT_INVALID: line 2 /],
+    ['a\n9.50-\n１２\n', /^INPUT_INVALID: line 2 /],
     ['a\n$5\n$12\n', /^INPUT_INVALID: line 2 has "\$5"/],
     ['a\n"1,5"\n5\n', /^INPUT_INVALID: line 2 /],
     ['a,c\n1,2\n', /^USAGE: the input has no column "b"/, number],

@@ -36,8 +36,9 @@ export function naturalTypeOf(text: string, decimalSeparator: DecimalSeparator |
 export function looksNumeric(text: string): boolean {
   if (OTHER_NUMBER.test(text.trim())) return true
   const bare = text
+    .normalize('NFKC')
     .replace(/^\s*\((.*)\)\s*$/, '$1')
-    .replace(/^\s*[-+\u2212]?\p{Sc}?\s*|\s*[%\p{Sc}]?\s*$|(?<=\d)[\s'](?=\d{3}\b)/gu, '')
+    .replace(/^\s*[-+\u2212]?\p{Sc}?\s*|\s*[-%\p{Sc}]?\s*$|(?<=\d)[\s'](?=\d{3}\b)/gu, '')
   return numberJson(bare, 'point') !== null || numberJson(bare, 'comma') !== null
 }
 
