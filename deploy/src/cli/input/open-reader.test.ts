@@ -53,7 +53,7 @@ test('the forms that spreadsheets save give the same records', async () => {
     ['id~name', '1~Zoë €', '2~"a,b;""c"""', ''].join(end).replaceAll('~', separator)
   const utf16 = Buffer.from(`\ufeff${table('\t', '\r\n')}`, 'utf16le')
   const inputs: [string | Buffer, Options?][] = [
-    ...[',', ';', '\t', '|'].map((separator): [string] => [table(separator)]),
+    ...[',', ';', '\t', '|', ', '].map((separator): [string] => [table(separator)]),
     [table(',', '\r\n').trimEnd()],
     [table(',', '\r')],
     [`\ufeff${table(';')}`, { encoding: 'UTF8' }],

@@ -95,7 +95,7 @@ export class CsvReader implements InputReader {
     if (sample.every(isBlank)) return
     const header = findHeader(sample, this.#options)
     const rows = sample.filter(({ lineNumber }) => lineNumber > header.lineNumber)
-    const data = { rows: rows.filter((row) => !isBlank(row)), separator: this.#parser!.separator }
+    const data = { rows: rows.filter((row) => !isBlank(row)), separator: this.#parser!.separator[0]! }
     this.#converter = new RowConverter(header, data, this.#options)
     const texts = rows.map((row) => this.#textOf(row))
     for (const [index, text] of texts.entries()) {
@@ -149,6 +149,7 @@ function endOfLines(text: string, count: number): number {
   return text.length
 }
 
+/** The separator includes a space if one always follows it, as in a file that was typed. */
 async function detect(sample: string, lineNumber: number, options: RowParserOptions): Promise<string> {
   const candidates: Candidate[] = []
   for (const [name, separator] of SEPARATORS) {
@@ -158,7 +159,11 @@ async function detect(sample: string, lineNumber: number, options: RowParserOpti
   const consistent = candidates.filter(({ isConsistent }) => isConsistent)
   const best = consistent.length > 0 ? consistent : candidates.filter(({ rowCount }) => rowCount === rowCountMax)
   const names = best.map(({ name }) => name)
-  if (names.length < 2) return SEPARATORS.get(names[0] ?? 'comma')!
+  if (names.length < 2) {
+    const separator = SEPARATORS.get(names[0] ?? 'comma')!
+    const [, ...following] = sample.replace(/"[^"]*"/g, '""').split(separator)
+    return following.length > 0 && following.every((text) => text.startsWith(' ')) ? `${separator} ` : separator
+  }
   const hint = `add ${names.map((name) => `--separator ${name}`).join(' or ')}`
   const problem = `begins a table whose separator is ambiguous: ${names.join(' or ')}`
   throw invalidLine({ source: options.source, lineNumber }, problem, hint)

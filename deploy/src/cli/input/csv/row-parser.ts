@@ -94,6 +94,7 @@ export class RowParser {
       const text = isQuoted ? `"${cell.replaceAll('"', '""')}"` : cell
       if (!raw.startsWith(text, at)) throw this.#invalidRow(`has text after the closing quote in column ${index + 1}`)
       if (isQuoted) lineCount += countLineBreaks(cell)
+      // `raw` has only the first character of a separator.
       at += text.length + 1
       return text === '' ? null : cell
     })
