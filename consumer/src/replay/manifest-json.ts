@@ -120,7 +120,9 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   integerOf(split['bytes'], `${field}.bytes`)
   if (split['leaderEpoch'] !== null) integerOf(split['leaderEpoch'], `${field}.leaderEpoch`, INT32_MAX)
   if (split['leaderEpochMax'] !== undefined) integerOf(split['leaderEpochMax'], `${field}.leaderEpochMax`, INT32_MAX)
-  const { manifestKey } = split
+  const { manifestKey, period = {} } = split
+  for (const [name, timeMs] of Object.entries(fieldsOf(period, `${field}.period`)))
+    integerOf(timeMs, `${field}.period.${name}`)
   const keyMatch = typeof manifestKey === 'string' ? MANIFEST_KEY.exec(manifestKey) : null
   if (manifestKey !== undefined && keyMatch?.[1] !== `${topicId}/${partition}`) {
     throw invalidManifest(`${field}.manifestKey`, manifestKey, "the key of a manifest of the split's partition")

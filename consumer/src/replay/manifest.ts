@@ -16,8 +16,8 @@ export interface ReplayManifest {
   readonly format: typeof REPLAY_MANIFEST_FORMAT
   readonly version: typeof REPLAY_MANIFEST_VERSION
   /**
-   * A hash (32 hexadecimal digits) of the topics' ids and ranges and the splits' bounds. Plans with the same id read
-   * the same records in the same splits. Hosts, sizes and the planning time do not affect it.
+   * A hash (32 hexadecimal digits) of the topics' ids and ranges and the splits' bounds, including the end of their
+   * period. Plans with the same id read the same splits. Hosts, sizes and the planning time do not affect it.
    */
   readonly id: string
   /** The source cluster's id; `null` if the source directory does not record it. */
@@ -85,6 +85,8 @@ export interface ReplaySplit {
   readonly partition: number
   readonly startOffset: number
   readonly endOffset: number
+  /** Set if the plan has a time bound. Only the records of this period, in ms since 1970, belong to the split. */
+  readonly period?: { readonly fromTimestampMs?: number; readonly toTimestampMs?: number } | undefined
   /** Approximate size in segment files. */
   readonly bytes: number
   /** Epoch of the leader that wrote the record at `startOffset`; `null` when the plan does not know it. */

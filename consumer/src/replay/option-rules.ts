@@ -10,6 +10,7 @@ import type { ReplaySink } from './sinks/sink.ts'
 interface RuledOptions extends Partial<PlanReplayOptions>, Partial<FormOptions> {
   readonly kind?: ReplaySink['kind'] | undefined
   readonly append?: boolean | undefined
+  readonly checkpointDir?: string | undefined
   readonly decode?: boolean | undefined
   readonly schemaRegistry?: unknown
 }
@@ -24,8 +25,11 @@ export type OptionRule =
   | 'registryToDecode'
 
 const RULES: Readonly<Record<OptionRule, (options: RuledOptions) => Error | false>> = {
-  appendToFiles: ({ append, kind }) =>
-    append === true && kind !== 'files' && invalidOption('append', append, "false unless the sink's kind is 'files'"),
+  appendToFiles: ({ append, kind, checkpointDir }) =>
+    append === true &&
+    kind !== 'files' &&
+    (kind !== 'records' || checkpointDir === undefined) &&
+    invalidOption('append', append, "false unless the sink's kind is 'files', or 'records' with a checkpointDir"),
   streamAsText: ({ kind, format = 'ndjson' }) =>
     kind === 'text' &&
     isColumnar(format) &&

@@ -10,7 +10,7 @@ export type ReplayBound =
   | 'latest'
   | { readonly offset: number }
   | { readonly offsets: OffsetsByPartition }
-  /** The first record at or after this time (ms since 1970); the end of the log if there is none. */
+  /** The records with this timestamp (ms since 1970) or a later one; as `to`, those with an earlier one. */
   | { readonly timestamp: number | Date }
   /** Like `timestamp`, but relative to now, such as '7d', '12h', '30m', '90s' or '500ms'. */
   | { readonly ago: string }
@@ -37,8 +37,8 @@ export interface PlanReplayOptions {
   /** Approximate total number of splits, 1..1,000,000. */
   readonly splits?: number | undefined
   /**
-   * The action when a bound lies outside the log: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `clamp` uses the
-   * nearest offset.
+   * The action when a bound lies outside the part of the log that the source can read: `fail` (the default) throws
+   * OFFSET_OUT_OF_RANGE or OFFSET_NOT_AVAILABLE, `clamp` uses the nearest offset.
    */
   readonly onOutOfRange?: 'fail' | 'clamp' | undefined
   /**

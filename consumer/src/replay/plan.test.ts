@@ -72,8 +72,8 @@ describe('the bounds of a replay', () => {
     ])
     const time = { from: { timestamp: 1_060_000 }, to: { timestamp: new Date(1_080_500) } }
     assert.deepEqual(await ranges(time), [
-      [160, 181],
-      [10, 31],
+      [160, 300],
+      [10, 50],
     ])
     assert.deepEqual(await ranges({ from: { group: 'g' } }), [
       [150, 300],
@@ -88,8 +88,8 @@ describe('the bounds of a replay', () => {
       [0, 50],
     ])
     assert.deepEqual(await ranges({ to: { timestamp: 5 } }), [
-      [100, 100],
-      [0, 0],
+      [100, 300],
+      [0, 50],
     ])
     assert.deepEqual(await ranges({ from: { timestamp: 9e12 } }), [
       [300, 300],

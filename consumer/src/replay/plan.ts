@@ -17,11 +17,12 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
+import { omissionError, type SettledBounds, settledBounds } from './omissions.ts'
 import { checkOptionRules } from './option-rules.ts'
 import { PARTITION, SPLITS } from './option-values.ts'
 import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
-import type { PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
+import type { Omission, PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
 import { divideIntoSplits, type SplitRange } from './split-cuts.ts'
 
 const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
@@ -31,26 +32,43 @@ const POINTS_PER_SPLIT = 8
 /**
  * Creates the manifest of a replay.
  * Errors: INVALID_REQUEST naming the option; UNKNOWN_TOPIC_OR_PARTITION; OFFSET_OUT_OF_RANGE if `from` or `to` is
- * outside the log, unless `onOutOfRange` is `clamp`; any error of the source.
+ * outside the log, and OFFSET_NOT_AVAILABLE if the source lacks requested records, unless `onOutOfRange` is `clamp`;
+ * any error of the source.
  */
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
-  return await planSelectedRanges(source, options, async (scope) => {
-    const ranges = await requestedRanges(source, scope, options)
-    if (ranges.length > 0 && ranges.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
-      const { from = 'earliest', to = 'latest' } = options
-      throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
-    }
-    return ranges
-  })
+  return await planSelectedRanges(source, options, async (scope) =>
+    (await firstRanges(source, scope, options)).map((range, index) => {
+      // Timestamps need not increase with offsets, so a record of the period may be anywhere up to the log's end.
+      const endOffset =
+        range.period?.toTimestampMs === undefined ? range.endOffset : scope.partitions[index]!.visibleEnd
+      return { ...range, endOffset }
+    }),
+  )
+}
+
+/** Like {@link requestedRanges}, but fails if `from` is after `to` in every partition. */
+export async function firstRanges(
+  source: ReplaySource,
+  scope: PlanScope,
+  options: PlanReplayOptions,
+): Promise<PartitionOffsetRange[]> {
+  const ranges = await requestedRanges(source, scope, options)
+  const isReversed = ({ startOffset, endOffset, period }: PartitionOffsetRange): boolean =>
+    startOffset > endOffset && period?.toTimestampMs === undefined
+  if (ranges.length === 0 || !ranges.every(isReversed)) return ranges
+  const { from = 'earliest', to = 'latest' } = options
+  throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
 }
 
 /** The partitions of a plan, with their bounds at the time of planning. */
-export interface PlanScope {
+export interface PlanScope extends Pick<SettledBounds, 'partitions'> {
   readonly createdAtMs: number
-  readonly partitions: readonly (TopicPartition & SourceBounds & { readonly topicId: string })[]
 }
 
-/** Resolves `from` and `to` in each partition, in order. A range's start may be after its end. */
+/**
+ * Resolves `from` and `to` in each partition, in order. A range's start may be after its end. A time gives the first
+ * record at or after it, and a bound of the range's period.
+ */
 export async function requestedRanges(
   source: ReplaySource,
   { createdAtMs, partitions }: PlanScope,
@@ -64,9 +82,16 @@ export async function requestedRanges(
   checkBoundOrder(checkedFrom, checkedTo, topicPartitions)
   const starts = await resolveBound(source, checkedFrom, topicPartitions, partitions, { signal })
   const ends = await resolveBound(source, checkedTo, topicPartitions, partitions, { signal })
-  return topicPartitions.map((topicPartition, index) =>
-    rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, partitions[index]!, options),
-  )
+  return topicPartitions.map((topicPartition, index) => {
+    const bounds = partitions[index]!
+    const range = rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, bounds, options)
+    const period = {
+      ...(checkedFrom.kind === 'timestamp' && { fromTimestampMs: checkedFrom.timestampMs }),
+      ...(checkedTo.kind === 'timestamp' &&
+        range.endOffset < bounds.visibleEnd && { toTimestampMs: checkedTo.timestampMs }),
+    }
+    return Object.keys(period).length === 0 ? range : { ...range, period }
+  })
 }
 
 /** Like {@link planReplay}, but `selectRanges` determines the range of each partition. */
@@ -80,22 +105,19 @@ export async function planSelectedRanges(
   checkPlanOptions(options)
   const createdAtMs = Date.now()
   // Report an invalid bound before the source is accessed.
-  checkBound(from, 'from', createdAtMs)
-  checkBound(to, 'to', createdAtMs)
+  const kinds = { head: checkBound(from, 'from', createdAtMs).kind, tail: checkBound(to, 'to', createdAtMs).kind }
   const callOptions = { signal }
   const clusterId = await source.clusterId(callOptions)
   const topics = await mapConcurrently(options.topics, (name) => source.topic(name, callOptions))
   checkDistinctNames(topics)
-  const topicPartitions = topics.flatMap((topic) =>
-    chosenPartitions(topic, options.partitions).map((partition) => ({
-      topic: topic.topic,
-      topicId: topic.topicId,
-      partition,
-    })),
-  )
-  const bounds = await source.bounds(topicPartitions, callOptions)
-  const partitions = topicPartitions.map((topicPartition, index) => ({ ...topicPartition, ...bounds[index]! }))
+  const selected = topics.map((topic) => ({ ...topic, selected: chosenPartitions(topic, options.partitions) }))
+  const isAccepted = ({ kind }: Omission): boolean =>
+    kind === 'partition'
+      ? options.partitions !== undefined
+      : options.onOutOfRange === 'clamp' || kinds[kind] === 'offset' || kinds[kind] === 'group'
+  const { partitions, omissions } = await settledBounds(source, selected, isAccepted, callOptions)
   const requested = await selectRanges({ createdAtMs, partitions })
+  checkOmissions(omissions, requested)
   // Where `from` is after `to` in only some partitions, those partitions get an empty range.
   const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
   const plannedRanges = withStableEnds(await planRanges(source, ranges, options), partitions)
@@ -121,6 +143,17 @@ export async function planSelectedRanges(
     from: boundText(from),
     to: boundText(to),
     ...content,
+  }
+}
+
+function checkOmissions(omissions: readonly Omission[], ranges: readonly PartitionOffsetRange[]): void {
+  for (const omission of omissions) {
+    const { kind, topic, partition, endOffset } = omission
+    if (kind === 'partition')
+      throw omissionError(omission, 'Or select the partitions that are here with the option partitions.')
+    const range = ranges.find((each) => each.topic === topic && each.partition === partition)
+    if (kind === 'tail' || (range !== undefined && range.startOffset <= endOffset))
+      throw omissionError(omission, "To omit those records, choose onOutOfRange 'clamp'.")
   }
 }
 
@@ -197,14 +230,14 @@ async function planRanges(
   let targetBytes = splitBytes
   if (splits !== undefined) {
     // Measure the total size first, to derive the split size from the requested number of splits.
-    const unsplitRanges = await mapConcurrently(ranges, (range) =>
+    const unsplitRanges = await mapConcurrently(ranges, ({ period: _, ...range }) =>
       source.range(range, Number.MAX_SAFE_INTEGER, { signal }),
     )
     const totalBytes = unsplitRanges.reduce((sum, { points }) => sum + bytesOf(points), 0)
     targetBytes = Math.max(1, Math.ceil(totalBytes / splits))
   }
   const pointSpacingBytes = Math.max(1, Math.floor(targetBytes / POINTS_PER_SPLIT))
-  return await mapConcurrently(ranges, async (range) => {
+  return await mapConcurrently(ranges, async ({ period, ...range }) => {
     throwIfAborted(signal)
     const { topic, topicId, partition, startOffset, endOffset } = range
     const rangeInfo = await source.range(range, pointSpacingBytes, { signal })
@@ -218,6 +251,7 @@ async function planRanges(
         const split = { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts }
         return {
           ...split,
+          ...(period === undefined ? {} : { period }),
           ...(leaderEpochMax === undefined ? {} : { leaderEpochMax }),
           ...(manifestKey === undefined ? {} : { manifestKey }),
         }

@@ -77,7 +77,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     this.#source = source
     this.#options = options
     this.#policy = policyOf(options)
-    this.#filter = filter ?? null
+    this.#filter = withinPeriod(filter, split)
     this.#gaps = new GapCollector(split, onGap)
     this.#recorder = new TrailRecorder(fromOffset)
     this.#stats = { recordCount: 0, filteredCount: 0, batchCount: 0, bytes: 0, missingCount: 0, position: fromOffset }
@@ -238,6 +238,15 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     this.#gaps.flush()
     return true
   }
+}
+
+function withinPeriod(filter: ReplayFilter | undefined, { period }: ReplaySplit): ReplayFilter | null {
+  if (period === undefined) return filter ?? null
+  const [fromTimestampMs, toTimestampMs] = [
+    Math.max(period.fromTimestampMs ?? -Infinity, filter?.fromTimestampMs ?? -Infinity),
+    Math.min(period.toTimestampMs ?? Infinity, filter?.toTimestampMs ?? Infinity),
+  ]
+  return { ...filter, fromTimestampMs, toTimestampMs }
 }
 
 /** Whether the header shows that no record of the batch lies in the filter's time range. */

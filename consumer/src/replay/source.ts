@@ -60,6 +60,22 @@ export interface SourceBounds {
   readonly stableEnd?: number
 }
 
+/** Offsets that a partition has or may have, and that the source does not return. */
+export interface Omission extends TopicPartition, OffsetRange {
+  /** `head` and `tail` lie before and after the partition's bounds. */
+  readonly kind: 'partition' | 'head' | 'tail'
+  /** How long a tail may take to become readable. */
+  readonly waitMs?: number
+  readonly reason: string
+  readonly hint: string
+}
+
+/** A topic's own settings, and those that it inherits, as far as the source knows them. */
+export interface SourceSettings {
+  readonly configs: Readonly<Record<string, string>>
+  readonly inheritedConfigs: Readonly<Record<string, string>>
+}
+
 /** The start of a batch, where a split may begin. */
 export interface SplitPoint {
   readonly offset: number
@@ -88,6 +104,7 @@ export interface PartitionOffsetRange extends TopicPartition {
   readonly startOffset: number
   /** Exclusive. */
   readonly endOffset: number
+  readonly period?: ReplaySplit['period']
 }
 
 export interface SourceCallOptions {
@@ -132,6 +149,10 @@ export interface ReplaySource extends AsyncDisposable {
    * Errors: UNKNOWN_TOPIC_OR_PARTITION.
    */
   topic(name: string, options?: SourceCallOptions): Promise<SourceTopic>
+  /** Returns null if the source does not have the topic's settings. */
+  settings?(topic: Pick<SourceTopic, 'topic' | 'topicId'>, options?: SourceCallOptions): Promise<SourceSettings | null>
+  /** Returns the partitions of a topic that the source lacks, and what it lacks of the `selected` ones. */
+  omissions?(topic: SourceTopic, selected: readonly number[], options?: SourceCallOptions): Promise<Omission[]>
   /** Returns the bounds in the order of `partitions`, as close to a single point in time as possible. */
   bounds(partitions: readonly TopicPartition[], options?: SourceCallOptions): Promise<SourceBounds[]>
   /** Returns, for each query in order, the first offset with this timestamp (ms) or a later one; `null` for none. */

@@ -120,7 +120,7 @@ test('a copy into a topic rejects a producer without acknowledgements', async ()
   await fill('copy', [])
   await using client = createClient({ bootstrap: broker.bootstrap })
   const source = clusterSource(client)
-  const producer = createProducer(client, { acks: 'none' })
+  await using producer = createProducer(client, { acks: 'none' })
   const sink = topicCopy({ producer, topic: 'copy', destination: source, partitioning: 'same' })
   await assert.rejects(replay({ source, plan: { topics: ['events'] }, sink, parallelism: 1 }), {
     code: 'INVALID_CONFIG',

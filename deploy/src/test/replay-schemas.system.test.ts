@@ -29,9 +29,14 @@ before(async () => {
 })
 after(() => broker[Symbol.asyncDispose]())
 
-async function replay(...args: string[]): Promise<CommandResult> {
+function replay(...args: string[]): Promise<CommandResult> {
+  return replayWith(0, ...args)
+}
+
+/** The second record cannot be decoded, so a filter or columns of fields give status 6. */
+async function replayWith(status: number, ...args: string[]): Promise<CommandResult> {
   const result = await runCommand(['replay', 'orders', ...args], { bootstrap: broker.bootstrap })
-  assert.equal(result.status, 0, result.stderr)
+  assert.equal(result.status, status, result.stderr)
   return result
 }
 
@@ -48,7 +53,7 @@ function rewindCheckpoint(directory: TemporaryDirectory, edit: (header: string) 
 
 test('Parquet has the columns of all versions, and a record that cannot be decoded is reported', async () => {
   using out = new TemporaryDirectory()
-  const { stdout, stderr } = await replay('--format', 'parquet', '--out', out.path, '--output', 'json')
+  const { stdout, stderr } = await replayWith(6, '--format', 'parquet', '--out', out.path, '--output', 'json')
   const { form, undecodedCount, recordCount } = JSON.parse(String(stdout)) as ReplaySummary
   assert.deepEqual(form?.schema.fields, [
     { name: 'id', type: 'auto', dataType: { kind: 'int64' }, history: { keys: ['Order'], schemaId: 1 } },
@@ -57,11 +62,12 @@ test('Parquet has the columns of all versions, and a record that cannot be decod
     { name: '_schema_id', type: 'auto', dataType: { kind: 'int32' }, role: 'schema-id' },
   ])
   assert.deepEqual({ undecodedCount, recordCount }, { undecodedCount: 1, recordCount: 2 })
+  assert.ok(!readdirSync(out.path).includes('_SUCCESS'))
   assert.match(stderr, /RECORDS_NOT_DECODED.*1 value that cannot be decoded.*of orders-0: schema 1: field id/)
 })
 
 test('--no-decode keeps the bytes, and so does a copy that filters on decoded values', async () => {
-  await replay('--into', 'copy', '--where', 'id=9007199254740993')
+  await replayWith(6, '--into', 'copy', '--where', 'id=9007199254740993')
   const original = await replay('--no-decode', '--quiet')
   const copy = await runCommand(['replay', 'copy', '--no-decode'], { bootstrap: broker.bootstrap })
   const valuesOf = ({ stdout }: CommandResult): string[] => String(stdout).match(/"valueBase64".*/g) ?? []
@@ -106,18 +112,18 @@ test('a backup has its schemas', async () => {
   using backup = new TemporaryDirectory()
   const saved = await runCommand(['backup', backup.path], { bootstrap: broker.bootstrap })
   assert.equal(saved.status, 0, saved.stderr)
-  const { stdout } = await replay('--data', backup.path, '--format', 'csv', '--where', 'id>0')
+  const { stdout } = await replayWith(6, '--data', backup.path, '--format', 'csv', '--where', 'id>0')
   assert.match(String(stdout), /,id,day,_type,_schema_id\n.*,9007199254740993,,Order,\d+\n$/)
 })
 
 test('a resumed replay decodes as its first run did, also if that release could not decode', async () => {
   using out = new TemporaryDirectory()
   const options = ['--out', out.path, '--format', 'csv', '--fields', 'id', '--resume']
-  await replay(...options)
+  await replayWith(6, ...options)
   const changed = await runCommand(['replay', 'orders', ...options, '--no-decode'], { bootstrap: broker.bootstrap })
   assert.match(changed.stderr, /CHECKPOINT_MISMATCH.*decode was true, and is false/)
   rewindCheckpoint(out, (header) => header)
-  await replay(...options)
+  await replayWith(6, ...options)
   assert.match(outputOf(out), /,9007199254740993\n/)
   rewindCheckpoint(out, (header) => header.replace(',"decode":true', '').replace(',"envelopes":true', ''))
   await replay(...options, '--allow-absent-fields')

@@ -8,7 +8,7 @@ import {
   MANIFEST_FILE,
 } from '@stratalog/bucket/backup'
 import type { OffsetRange } from '../gap.ts'
-import type { SourceCallOptions, SourceTopic } from '../source.ts'
+import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
 import {
   ambiguousTopic,
   type Catalog,
@@ -68,6 +68,10 @@ export class BackupCatalog implements Catalog {
       partitions: [...only.partitions.keys()],
       archive: { kind: 'backup', writtenAtMs: asOf === null ? null : Date.parse(asOf) },
     }
+  }
+
+  async settings(topicId: string): Promise<SourceSettings | null> {
+    return this.#backup.topics.find((topic) => topic.topicId === topicId) ?? null
   }
 
   async partition(reference: PartitionReference): Promise<StoredPartition> {

@@ -32,6 +32,7 @@ import {
   type SourceChunk,
   type SourceRange,
   type SourceReadOptions,
+  type SourceSettings,
   type SourceTopic,
   type SplitPoint,
 } from '../source.ts'
@@ -84,6 +85,10 @@ export class BucketReader {
     this.#topicIds.set(topic.topic, topic.topicId)
     this.#schemas.noteTopic(topic.topicId)
     return topic
+  }
+
+  async settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null> {
+    return await (await this.#open(options)).settings(topicId, options)
   }
 
   async bounds(partitions: readonly TopicPartition[], options: SourceCallOptions): Promise<SourceBounds[]> {

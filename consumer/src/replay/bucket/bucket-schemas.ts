@@ -14,7 +14,7 @@ import { schemaFiles } from '@stratalog/bucket/backup'
 import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { SchemaKey, SchemaSource } from '@stratalog/registry'
 import { checkedEntry, RegistryState } from '@stratalog/registry/state'
-import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
+import { type SourceSchemas, type SourceSubject, type StoredSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { SourceCallOptions } from '../source.ts'
 import { readBackup } from './backup-catalog.ts'
 
@@ -85,7 +85,14 @@ export class BucketSchemas implements SourceSchemas {
     return (await Promise.all(this.#loaded().map((schemas) => schemas.idsOf(subject)))).flat()
   }
 
-  #loaded(): Required<SourceSchemas>[] {
+  /** Searches the registries of the topics that are being replayed. */
+  async subject(name: string, signal?: AbortSignal): Promise<SourceSubject> {
+    await this.#find(-1, { signal })
+    const subjects = await Promise.all(this.#loaded().map((schemas) => schemas.subject(name)))
+    return subjects.find(({ versions }) => versions.length > 0) ?? { versions: [], compatibility: null }
+  }
+
+  #loaded(): StoredSchemas[] {
     return [...this.#states.values()].flatMap((state) => (isStratalogError(state) ? [] : storedSchemas(state)))
   }
 

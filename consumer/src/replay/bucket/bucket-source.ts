@@ -72,6 +72,7 @@ export function bucketSource(url: string, options: BucketSourceOptions = {}): Re
     clusterId: async (callOptions = {}) => (await open()).clusterId(callOptions),
     topicNames: async (callOptions = {}) => (await open()).topicNames(callOptions),
     topic: async (name, callOptions = {}) => (await open()).topic(name, callOptions),
+    settings: async ({ topicId }, callOptions = {}) => (await open()).settings(topicId, callOptions),
     bounds: async (partitions, callOptions = {}) => (await open()).bounds(partitions, callOptions),
     offsetsForTime: async (queries, callOptions = {}) => (await open()).offsetsForTime(queries, callOptions),
     committedOffsets: async (groupId, partitions, callOptions = {}) =>

@@ -2,7 +2,7 @@
 import type { History, ObjectStore } from '@stratalog/bucket'
 import { joinFirst, StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { OffsetRange } from '../gap.ts'
-import type { SourceCallOptions, SourceTopic } from '../source.ts'
+import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
 
 export interface PartitionReference extends TopicPartition {
   readonly topicId: string
@@ -30,6 +30,7 @@ export interface Catalog {
   topicNames(options: SourceCallOptions): Promise<string[]>
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the name is ambiguous. */
   topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic>
+  settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null>
   /**
    * Returns the referenced version, or the current one if that is gone.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID.

@@ -4,6 +4,7 @@ import {
   isLostObject,
   isTopicId,
   isTopicName,
+  listClusterManifests,
   listPartitions,
   listTopicLocations,
   listTopicNames,
@@ -13,6 +14,7 @@ import {
   objectCorrupt,
   parseKey,
   partitionDirectory,
+  readClusterManifest,
   readCurrentManifest,
   readManifest,
   SubdirectoryStore,
@@ -21,7 +23,7 @@ import {
 } from '@stratalog/bucket'
 import { mapConcurrently } from '@stratalog/proto'
 import { invalidField } from '../errors.ts'
-import type { SourceCallOptions, SourceTopic } from '../source.ts'
+import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
 import {
   ambiguousTopic,
   type Catalog,
@@ -168,6 +170,15 @@ export class TieredCatalog implements Catalog {
     } finally {
       this.#lookup = null
     }
+  }
+
+  async settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null> {
+    for (const { clusterId, key } of await listClusterManifests(this.#store, options)) {
+      const topics = clusterId === this.#clusterId ? (await readClusterManifest(this.#store, key, options)).topics : []
+      const topic = topics.find((each) => each.topicId === topicId)
+      if (topic !== undefined) return topic
+    }
+    return null
   }
 
   async partition(reference: PartitionReference, options: SourceCallOptions): Promise<StoredPartition> {

@@ -16,11 +16,12 @@ import {
 import { checkOptions, invariant, type OptionNames, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { ISOLATIONS, type Isolation } from '../../isolation.ts'
 import { checkedRack } from '../../options.ts'
-import type { ReplayHost } from '../manifest.ts'
-import { RETRY_TIMEOUT_MS } from '../read-options.ts'
+import { type ReplayHost, wholeSplit } from '../manifest.ts'
+import { PREFETCH_BYTES, RETRY_TIMEOUT_MS } from '../read-options.ts'
 import { registrySchemas } from '../schemas/source-schemas.ts'
-import type { ReplaySource, SourceCallOptions } from '../source.ts'
+import type { Omission, ReplaySource, SourceCallOptions, SourceChunk, SourceTopic } from '../source.ts'
 import { readCluster } from './cluster-read.ts'
+import type { ClusterReadOptions } from './fetch-pull.ts'
 import { shareAccess } from './source-access.ts'
 
 export interface ClusterSourceOptions {
@@ -43,6 +44,7 @@ const OPTION_NAMES: OptionNames<ClusterSourceOptions> = {
   retryTimeoutMs: true,
   stallTimeoutMs: true,
 }
+const TRANSACTION_WAIT_MS = 30_000
 const STALL_TIMEOUT_MS: NumberRange = { default: 15_000, min: 100, max: 3_600_000 }
 
 /** Creates a source that reads from a cluster, starting on first use. The caller must close `client`. */
@@ -75,6 +77,15 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
       const partitions = topic.partitions.map(({ partition }) => partition)
       return { topic: name, topicId: topic.topicId.toString('hex'), partitions }
     },
+    async settings({ topic }, callOptions = {}) {
+      const entries = await client.admin.describeTopicConfig(topic, callOptions)
+      const valuesOf = (isOwn: boolean): Record<string, string> =>
+        Object.fromEntries(
+          entries.flatMap(({ key, value, source }) => ((source === 'topic') === isOwn ? [[key, value]] : [])),
+        )
+      return { configs: valuesOf(true), inheritedConfigs: valuesOf(false) }
+    },
+    omissions: (topic, selected, { signal } = {}) => heldBackTails(client, topic, selected, readOptions, signal),
     async bounds(partitions, callOptions = {}) {
       const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
       const results = await listOffsets(client, queries, { ...callOptions, isolation: readOptions.isolation })
@@ -111,6 +122,39 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
 /** Like {@link clusterSource}, but the source closes the client. */
 export function clusterSourceOwningClient(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
   return { ...clusterSource(client, options), [Symbol.asyncDispose]: () => client.close() }
+}
+
+/** Finds the partitions in which an open transaction hides records that may have been acknowledged. */
+async function heldBackTails(
+  client: Client,
+  { topic, topicId }: SourceTopic,
+  selected: readonly number[],
+  readOptions: ClusterReadOptions,
+  signal: AbortSignal | undefined,
+): Promise<Omission[]> {
+  if (readOptions.isolation !== 'committed') return []
+  const queries = selected.map((partition) => ({ topic, partition, position: 'latest' as const }))
+  const ends = await listOffsets(client, queries, { signal, isolation: 'uncommitted' })
+  const omissions: Omission[] = []
+  for (const { partition, visibleEnd: endOffset, lastStableOffset: startOffset = endOffset } of ends) {
+    const tail = { topic, topicId, partition, startOffset, endOffset }
+    const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: PREFETCH_BYTES.min, signal }
+    const chunks = readCluster(client, wholeSplit(tail), options, { ...readOptions, isolation: 'uncommitted' })
+    if (!(await hasSeveralProducers(chunks))) continue
+    const reason = `an open transaction at offset ${startOffset} of ${topic}-${partition} holds back the records of other producers`
+    const hint = 'Try again when it has ended; `stratalog transaction list` shows it.'
+    omissions.push({ kind: 'tail', ...tail, waitMs: TRANSACTION_WAIT_MS, reason, hint })
+  }
+  return omissions
+}
+
+/** A producer has one open transaction at most, so none of its later records is committed. */
+async function hasSeveralProducers(chunks: AsyncIterable<SourceChunk>): Promise<boolean> {
+  const producerIds = new Set<unknown>()
+  for await (const { batches } of chunks) {
+    for (const { header } of batches) if (!header.control && producerIds.add(header.producerId).size > 1) return true
+  }
+  return false
 }
 
 async function listOffsets(

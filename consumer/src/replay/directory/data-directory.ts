@@ -15,7 +15,6 @@ import {
   type TopicPartition,
   topicPartitionKey,
 } from '@stratalog/proto'
-import { isProcessDirectory } from '@stratalog/proto/segment-files'
 import { partitionError } from '../errors.ts'
 import { DirectoryJournal } from './directory-journal.ts'
 import { isMissing, listSegments, readTopicId, withFallbackIfMissing } from './partition-files.ts'
@@ -38,7 +37,6 @@ export class DataDirectory {
   readonly journal: DirectoryJournal
   /** The cached file of committed offsets. Caching avoids reading the whole file again for each partition. */
   #committed: { readonly version: string; readonly byPartition: ReadonlyMap<string, CommittedOffsets> } | null = null
-  #hasCheckedForOtherBrokers = false
 
   constructor(path: string) {
     this.path = path
@@ -49,16 +47,6 @@ export class DataDirectory {
   async clusterId(): Promise<string | null> {
     const text = await withFallbackIfMissing(readFile(join(this.path, 'meta.properties'), 'utf8'), '')
     return /^cluster\.id=(.+)$/m.exec(text)?.[1]?.trim() ?? null
-  }
-
-  /** The further brokers of a host have their directories within the first one's. Warns only once. */
-  async warnOfOtherBrokers(): Promise<void> {
-    if (this.#hasCheckedForOtherBrokers) return
-    this.#hasCheckedForOtherBrokers = true
-    const names = (await readdir(this.path).catch(() => [])).filter(isProcessDirectory)
-    if (names.length === 0) return
-    const text = `${this.path} also holds other brokers' directories, which are not read: ${names.join(', ')}`
-    process.emitWarning(text, { type: 'StratalogWarning', code: 'REPLAY_OMITS_BROKERS' })
   }
 
   /**

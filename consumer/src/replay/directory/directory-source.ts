@@ -23,6 +23,7 @@ import { readSplit } from '../read-split.ts'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceBounds, SourceCallOptions, SplitPoint } from '../source.ts'
 import { DataDirectory } from './data-directory.ts'
+import { directoryOmissions } from './directory-omissions.ts'
 import { readDirectory } from './directory-read.ts'
 import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, readTimeIndex, walkHeaders } from './header-walk.ts'
 import { clipRanges } from './missing-ranges.ts'
@@ -31,6 +32,7 @@ import { type SegmentFile, segmentBaseOffsets, withFallbackIfMissing } from './p
 import { findNextValidBatch } from './resync.ts'
 import { type SegmentHandle, withFile } from './segment-handle.ts'
 import { scanSegment } from './segment-scan.ts'
+import { readStoredTopic } from './stored-topic.ts'
 
 const SCAN_BYTES = 256 * 1024
 
@@ -78,7 +80,6 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     schemas: (callOptions = {}) => directorySchemas(source, callOptions),
     topicNames: () => dataDir.topicNames(),
     async topic(name) {
-      await dataDir.warnOfOtherBrokers()
       const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId
       const otherTopicId = found.find((location) => location.topicId !== topicId)?.topicId
@@ -89,6 +90,8 @@ export function directorySource(directory: string, options: DirectorySourceOptio
       }
       return { topic: name, topicId, partitions: found.map(({ partition }) => partition) }
     },
+    settings: ({ topicId }) => readStoredTopic(dir, topicId),
+    omissions: (topic, selected) => directoryOmissions(dataDir, topic, selected, unsafeToLogEnd),
     async bounds(partitions) {
       const bounds: SourceBounds[] = []
       for (const location of partitions) bounds.push(await visibleBounds(await stateOf(location)))

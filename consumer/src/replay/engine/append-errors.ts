@@ -1,7 +1,7 @@
 /** The errors of an append whose source or options do not continue the export. */
 import { StratalogError } from '@stratalog/proto'
 import { partitionError } from '../errors.ts'
-import type { SourceTopic } from '../source.ts'
+import type { PartitionOffsetRange, SourceTopic } from '../source.ts'
 import type { ExistingExport } from './existing-export.ts'
 import type { ExportPartition } from './summary.ts'
 
@@ -40,6 +40,14 @@ export function deletedSinceLastRun(exported: ExportPartition, logStartOffset: n
       deletedEnd: String(logStartOffset),
       logStartOffset: String(logStartOffset),
     },
+  })
+}
+
+export function lateRecord({ topic, partition, endOffset }: PartitionOffsetRange, offset: number): StratalogError {
+  const message = `an append would stop at offset ${endOffset} of ${topic}-${partition}, which is past the end time, but the record at ${offset} is before that time`
+  return partitionError('INVALID_REQUEST', { topic, partition }, message, {
+    hint: "Export the period without appending, or leave such records to a later run with onOutOfRange 'clamp'.",
+    metadata: { field: 'to' },
   })
 }
 

@@ -24,19 +24,21 @@ export interface ExistingExport {
   readonly form: FileForm | null
 }
 
-/** Errors: CHECKPOINT_MISMATCH if the checkpoint is not that of a file export; OUTPUT_FAILED. */
+/** Errors: CHECKPOINT_MISMATCH if the export cannot be continued; OUTPUT_FAILED. */
 export function inspectExport(files: OutputFiles, directory: string, checkpoint: JournalContent): ExistingExport {
   const { header, entries } = checkpoint
   const { manifest, startedAtMs, earlier = emptyTotals(manifest.from, startedAtMs) } = header
-  if ((header.asked as { readonly sink?: unknown }).sink !== 'files') {
-    throw checkpointMismatch(directory, 'it does not write files')
+  if (manifest.splits.some(({ period }) => period?.toTimestampMs !== undefined)) {
+    const hint = 'Start an export that is to be continued with append, in another directory.'
+    throw checkpointMismatch(directory, `it has passed over the records from ${manifest.to} on`, hint)
   }
-  const form = header.resolved as FileForm
+  const form = header.resolved as FileForm | null
   const times = { startedAtMs, finishedAtMs: startedAtMs, durationMs: 0 }
   const run = summarize({ manifest, form, results: entries, resumedSplitCount: 0, ...times })
   const planned = addRun(earlier, run, manifest.topics, copiedSplits(manifest, entries))
   const isFinished = isRunFinished(files, directory, checkpoint)
   const hasRows =
+    form === null ||
     planned.recordCount > 0 ||
     manifest.splits.some((split) => files.exists(`${directory}/${splitFilePath(split, extensionOf(form))}`))
   return {

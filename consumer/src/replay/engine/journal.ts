@@ -31,11 +31,15 @@ export interface JournalHeader {
   readonly startedAtMs: number
   /** The totals of the runs before this one; present if this run is an append. */
   readonly earlier?: ExportTotals
+  /** The last split of those runs, if they had a record sink. */
+  readonly earlierSplit?: { readonly splitId: string; readonly sinkState: unknown } | undefined
 }
 
 export interface JournalEntry extends SplitResult {
   /** The state that a record sink returned for the split. */
   readonly sinkState?: unknown
+  /** If partitions are merged: the offset up to which each had been delivered, by `topicPartitionKey`. */
+  readonly positions?: Readonly<Record<string, number>>
 }
 
 export interface JournalContent {

@@ -7,16 +7,18 @@
  * ```
  * The deleted offsets are a split of their own, which the reader reports as a gap.
  */
-import { checkOptions, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+
+import { checkOptions, mapConcurrently, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { invalidField } from '../errors.ts'
 import { type ReplayManifest, wholeSplit } from '../manifest.ts'
-import { type PlanScope, planReplay, planSelectedRanges, requestedRanges } from '../plan.ts'
+import { firstRanges, type PlanScope, planSelectedRanges, requestedRanges } from '../plan.ts'
 import { boundText, durationMs } from '../plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions, type ReplayBound } from '../plan-options.ts'
 import { resolveReadPolicy } from '../read-options.ts'
+import { readSplit } from '../read-split.ts'
 import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import type { PartitionOffsetRange, ReplaySource } from '../source.ts'
-import { cannotAppend, checkTopics, deletedSinceLastRun, sourceBehindExport } from './append-errors.ts'
+import { cannotAppend, checkTopics, deletedSinceLastRun, lateRecord, sourceBehindExport } from './append-errors.ts'
 import { type PlanPart, prependParts } from './append-manifest.ts'
 import { checkAncestry, copiedRanges } from './check-ancestry.ts'
 import { type ExistingExport, inspectExport } from './existing-export.ts'
@@ -56,7 +58,7 @@ export async function planAppend(
   const checkpoint = readJournal(NODE_OUTPUT_FILES, dir)
   if (checkpoint === null) {
     checkIsEmpty(NODE_OUTPUT_FILES, dir)
-    return await planReplay(source, planOptions)
+    return await planFirstRun(source, planOptions)
   }
   const existing = inspectExport(NODE_OUTPUT_FILES, dir, checkpoint)
   const { manifest } = await planNextRun(source, existing, planOptions, onDeleted)
@@ -68,6 +70,38 @@ export async function planAppend(
   return manifest
 }
 
+/** Like `planReplay`, but a later append can continue the plan. */
+export async function planFirstRun(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
+  return await planSelectedRanges(source, options, async (scope) =>
+    withPositionalEnds(source, await firstRanges(source, scope, options), scope, options),
+  )
+}
+
+/**
+ * An append continues at one offset per partition, so `to` ends a range at the first record at or after its time. A
+ * duration only delays the records behind that one. A fixed time would omit those that are older.
+ */
+async function withPositionalEnds(
+  source: ReplaySource,
+  ranges: readonly PartitionOffsetRange[],
+  { partitions }: PlanScope,
+  { to, onOutOfRange, skipCorrupt, signal }: PlanReplayOptions,
+): Promise<PartitionOffsetRange[]> {
+  const isChecked = typeof to === 'object' && 'timestamp' in to && onOutOfRange !== 'clamp'
+  return await mapConcurrently(ranges, async ({ period: filter = {}, ...range }) => {
+    const { toTimestampMs, ...period } = filter
+    const { topic, partition } = range
+    if (isChecked && toTimestampMs !== undefined) {
+      const endOffset = partitions.find((each) => each.topic === topic && each.partition === partition)!.visibleEnd
+      const rest = wholeSplit({ ...range, startOffset: Math.max(range.startOffset, range.endOffset), endOffset })
+      for await (const batch of readSplit(source, rest, { filter, skipCorrupt, signal })) {
+        for (const { offset } of batch) throw lateRecord(range, offset)
+      }
+    }
+    return period.fromTimestampMs === undefined ? range : { ...range, period }
+  })
+}
+
 export async function planNextRun(
   source: ReplaySource,
   existing: ExistingExport,
@@ -75,7 +109,9 @@ export async function planNextRun(
   onDeleted: 'fail' | 'skip',
 ): Promise<AppendPlan> {
   const planner = new AppendPlanner(source, existing, options, onDeleted)
-  const fresh = await planSelectedRanges(source, options, (scope) => planner.selectRanges(scope))
+  const fresh = await planSelectedRanges(source, options, async (scope) =>
+    withPositionalEnds(source, await planner.selectRanges(scope), scope, options),
+  )
   const parts = [...(existing.interrupted === null ? [] : [existing.interrupted.manifest]), ...planner.deleted]
   return {
     manifest: prependParts(parts, { ...fresh, from: 'the end of the export' }),
@@ -112,7 +148,17 @@ class AppendPlanner {
     if (added.length === 0) this.#checkFromIsUnchanged()
     const rangesFrom = (bound: ReplayBound, partitions: PlanScope['partitions']): Promise<PartitionOffsetRange[]> =>
       requestedRanges(this.#source, { ...scope, partitions }, { ...this.#options, from: bound })
-    const upToEnd = await rangesFrom('earliest', known)
+    const present = new Set(known.map((each) => this.#exportOf(each)))
+    const readTopics = new Set(known.map(({ topic }) => topic))
+    const absent = planned.partitions.find((each) => readTopics.has(each.topic) && !present.has(each))
+    if (absent && chosen === undefined && this.#options.onOutOfRange !== 'clamp') throw sourceBehindExport(absent, 0)
+    // A repeated start time still excludes older records that have arrived late.
+    const isRepeated = typeof from === 'object' && 'timestamp' in from && boundText(from) === planned.from
+    const period = isRepeated ? { fromTimestampMs: Number(from.timestamp) } : {}
+    const upToEnd = (await rangesFrom('earliest', known)).map((each) => ({
+      ...each,
+      period: { ...period, ...each.period },
+    }))
     this.#checkToIsNotPassed(upToEnd, known)
     return [
       ...upToEnd.map((range, index) => this.#continuedRange(range, known[index]!)),

@@ -32,12 +32,14 @@ import {
   unsupportedFormat,
 } from '../sinks/file-format.ts'
 import { type FormOptions, requestedForm } from '../sinks/form-options.ts'
+import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
+import type { MergingSink } from '../sinks/sink.ts'
 import { checkContinuesExport } from './append-manifest.ts'
 import { checkAncestry, copiedRanges, inPartitions } from './check-ancestry.ts'
-import type { ExistingExport } from './existing-export.ts'
+import { type ExistingExport, isRunFinished } from './existing-export.ts'
 import { checkpointMismatch, type JournalContent, type JournalHeader } from './journal.ts'
 import type { OutputDirectory } from './output-directory.ts'
-import { type AppendPlan, planNextRun } from './plan-append.ts'
+import { type AppendPlan, planFirstRun, planNextRun } from './plan-append.ts'
 import { namesFields, storedFilter, toReplayFilter } from './record-filter.ts'
 import type { ReplayOptions, ResolvedReplayOptions } from './replay-options.ts'
 import { type ColumnSampling, completeColumns, inferColumns } from './sample-columns.ts'
@@ -58,6 +60,8 @@ export interface PreparedRun extends JournalContent {
   readonly isResumed: boolean
   /** Undefined when continuing a checkpoint of a release that did not decode, so that all files have the same form. */
   readonly decode: boolean | undefined
+  /** Whether this run only finishes an interrupted one, so that the append needs another. */
+  readonly precedesAppend?: boolean
 }
 
 interface RunContext {
@@ -82,9 +86,12 @@ export async function prepareRun(
   const context = { options, resolved, decode, startedAtMs: Date.now() }
   if (directory === null || checkpoint === null)
     return { ...(await start(context, directory)), isResumed: false, decode }
+  // A record sink relies on the order of the interrupted run, which further splits would change.
+  const isInterrupted = options.sink.kind !== 'files' && !isRunFinished(NODE_OUTPUT_FILES, directory.path, checkpoint)
   // An append that repeats the last run's manifest has nothing to add to that run.
-  const proceed = append === true && manifest?.id !== checkpoint.header.manifest.id ? appendRun : resumeRun
-  return { ...(await proceed(context, directory, checkpoint)), isResumed: true, decode }
+  const isAppend = append === true && manifest?.id !== checkpoint.header.manifest.id
+  const content = await (isAppend && !isInterrupted ? appendRun : resumeRun)(context, directory, checkpoint)
+  return { ...content, isResumed: true, decode, precedesAppend: isAppend && isInterrupted }
 }
 
 /** Returns the form whose columns are inferred from all records of a run, rather than from a sample. */
@@ -98,7 +105,8 @@ export function exhaustiveForm(
 
 async function start(context: RunContext, directory: OutputDirectory | null): Promise<JournalContent> {
   const { options, decode, startedAtMs } = context
-  const manifest = options.manifest ?? (await planReplay(options.source, planOptionsOf(context)))
+  const plan = options.append === true ? planFirstRun : planReplay
+  const manifest = options.manifest ?? (await plan(options.source, planOptionsOf(context)))
   await options.onPlan?.(manifest)
   const resolved = await sampleForm(context, manifest)
   const header = { manifest, asked: requestedSettings(options, decode), resolved, startedAtMs }
@@ -137,6 +145,7 @@ async function appendRun(
   await checkAncestry(options.source, copiedRanges(existing.finished, manifest, entries), options.signal)
   await options.onPlan?.(manifest)
   const loader = new SchemaLoader(options.source, options.schemaRegistry, options.signal)
+  const last = checkpoint.entries.at(-1) ?? checkpoint.header.earlierSplit
   const header = {
     manifest,
     asked: checkpoint.header.asked,
@@ -145,6 +154,7 @@ async function appendRun(
       : sampleForm(context, manifest)),
     startedAtMs: existing.interrupted === null ? context.startedAtMs : checkpoint.header.startedAtMs,
     earlier: { ...existing.finished, from },
+    earlierSplit: last?.sinkState === undefined ? undefined : { splitId: last.splitId, sinkState: last.sinkState },
   }
   if (existing.interrupted === null && checkpoint.entries.length > 0) directory.keepSummary(existing.finished.runCount)
   directory.beginNextRun(header, entries)
@@ -249,6 +259,7 @@ function requestedSettings(options: ReplayOptions, decode: boolean | undefined):
     ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
     filter: filter === undefined ? null : storedFilter(filter, decode !== undefined),
     request: request ?? {},
+    isMerged: ('merged' in sink && ((sink as MergingSink).joinsPartitions || filter !== undefined)) || undefined,
     decode,
     // The URL may contain credentials, and may change between runs.
     schemaRegistry: decode === true && schemaRegistry !== undefined ? 'given' : undefined,
@@ -282,6 +293,8 @@ export function checkSameReplay(
     if (isDeepStrictEqual(previous[name], current[name])) continue
     // A resumed run may leave `request` empty, because the checkpoint's manifest determines which records are read.
     if (name === 'request' && isDeepStrictEqual(current[name], {})) continue
+    // A copy of release 0.5.0 continues in its own order.
+    if (name === 'isMerged' && previous[name] === undefined) continue
     // An append may read from a source that lacks the schemas.
     if (name === 'schemaRegistry' && isAppended && previous[name] === undefined) continue
     throw checkpointMismatch(

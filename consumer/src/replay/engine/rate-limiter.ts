@@ -50,7 +50,7 @@ export class RateLimiter {
   }
 
   /** Counts bytes that were read, and waits as long as the limit requires. Errors: CANCELLED. */
-  async pace(bytes: number, signal: AbortSignal): Promise<void> {
+  async pace(bytes: number, signal: AbortSignal | undefined): Promise<void> {
     const waitMs = this.take(bytes)
     if (waitMs >= WAIT_MS_MIN) await delay(waitMs, signal)
   }

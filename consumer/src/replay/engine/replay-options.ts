@@ -34,7 +34,7 @@ export interface ReplayOptions extends ReadPolicy {
   readonly allowAbsentFields?: boolean | undefined
   /**
    * Whether filters, files and text sinks decode the keys and values that have a schema. Other sinks always receive the
-   * bytes. Default true.
+   * bytes, and `topicCopy` copies the schemas only if this is true. Default true.
    */
   readonly decode?: boolean | undefined
   /** The URL or options of the schema registry to use instead of the source's own. They are never persisted. */
@@ -46,8 +46,8 @@ export interface ReplayOptions extends ReadPolicy {
   readonly resume?: boolean | undefined
   /**
    * Adds the records that are new since the last run to the export in the output directory, or starts one if there is
-   * none. An interrupted run is finished too. Requires a file sink with the same options and filter in every run, and a
-   * `plan`, or a `manifest` from `planAppend`. Default false.
+   * none. An interrupted run is finished too. Requires a file sink, or a record sink and `checkpointDir`; the same options
+   * and filter in every run; and a `plan`, or a `manifest` from `planAppend`. Default false.
    */
   readonly append?: boolean | undefined
   /** The checkpoint directory for a sink that writes no files. Without it, such a replay cannot be resumed. */

@@ -14,7 +14,7 @@ import { encoderFactory, extensionOf, type FileForm, textCompressionOf } from '.
 import { splitFilePath } from '../sinks/file-names.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
-import type { ReplaySink, TextSink } from '../sinks/sink.ts'
+import type { MergingSink, ReplaySink, TextSink } from '../sinks/sink.ts'
 import { SplitFile } from '../sinks/split-file.ts'
 import { StreamCompressor } from '../sinks/stream-compressor.ts'
 import { orderSplits } from '../split-cuts.ts'
@@ -22,6 +22,7 @@ import { checkAncestry, copiedRanges, copiedSplits, inPartitions } from './check
 import { isRunFinished } from './existing-export.ts'
 import { addRun, emptyTotals } from './export-totals.ts'
 import type { JournalEntry, JournalHeader } from './journal.ts'
+import { readMerged } from './merged-read.ts'
 import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
 import { OutputDirectory } from './output-directory.ts'
 import { exhaustiveForm, type PreparedRun, prepareRun } from './prepare-run.ts'
@@ -112,15 +113,16 @@ class SchemaFiles {
 export async function replay(options: ReplayOptions): Promise<ReplaySummary> {
   const resolved = resolveReplayOptions(options)
   throwIfAborted(options.signal)
-  const run = new ReplayRun(options, resolved)
-  try {
-    return await run.run()
-  } finally {
-    await run.close()
+  for (;;) {
+    const run = new ReplayRun(options, resolved)
+    const summary = await run.run().finally(() => run.close())
+    if (!run.precedesAppend || !summary.isComplete) return summary
   }
 }
 
 class ReplayRun {
+  /** See `PreparedRun.precedesAppend`. */
+  precedesAppend = false
   readonly #options: ReplayOptions
   readonly #resolved: ResolvedReplayOptions
   readonly #directory: OutputDirectory | null
@@ -141,6 +143,7 @@ class ReplayRun {
 
   async run(): Promise<ReplaySummary> {
     const prepared = await prepareRun(this.#options, this.#resolved, this.#directory)
+    this.precedesAppend = prepared.precedesAppend === true
     let summary = await this.#write(prepared)
     const corrected = await this.#withCorrectedColumns(prepared, summary)
     if (corrected !== null) summary = await this.#write(corrected)
@@ -183,13 +186,16 @@ class ReplayRun {
     const resumedSplitCount = this.#results.size
     if (sink.kind === 'records') {
       const doneSplits = entries.map(({ splitId, sinkState }) => ({ splitId, sinkState }))
-      await sink.open?.({ manifest, isResumed, doneSplits })
+      if (header.earlierSplit !== undefined) doneSplits.unshift(header.earlierSplit)
+      await sink.open?.({ manifest, isResumed, doneSplits, options: this.#options })
     }
     const remaining = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
     const reportProgress = (): void => onProgress?.(meter.snapshot(performance.now()))
     const timer = setInterval(reportProgress, this.#resolved.progressIntervalMs)
     try {
-      await this.#read(remaining, resumedSplitCount > 0, meter)
+      if ((header.asked as { readonly isMerged?: true }).isMerged)
+        await this.#readMerged(manifest.splits, entries, meter)
+      else await this.#read(remaining, resumedSplitCount > 0, meter)
     } finally {
       clearInterval(timer)
     }
@@ -237,6 +243,20 @@ class ReplayRun {
     return { ...summary, total: addRun(before, summary, manifest.topics, copiedSplits(manifest, results)) }
   }
 
+  #readMerged(splits: readonly ReplaySplit[], entries: readonly JournalEntry[], meter: ProgressMeter): Promise<void> {
+    return readMerged(
+      splits.filter(({ id }) => !this.#results.has(id)),
+      this.#options.sink as MergingSink,
+      {
+        options: this.#options,
+        resolved: this.#resolved,
+        meter,
+        positions: entries.at(-1)?.positions,
+        finish: (entry) => this.#recordFinishedSplit(entry, entry.sinkState, meter),
+      },
+    )
+  }
+
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
     const { source, sink, filter, signal, schemaRegistry } = this.#options
     const { parallelism, readPolicy, bytesPerSecondMax } = this.#resolved
@@ -266,6 +286,8 @@ class ReplayRun {
   }
 
   #recordFinishedSplit(result: SplitResult, sinkState: unknown, meter: ProgressMeter): void {
+    const { sink } = this.#options
+    if ('merged' in sink) (sink as MergingSink).checkGaps(result.gaps)
     const entry: JournalEntry = sinkState === undefined ? result : { ...result, sinkState }
     this.#directory?.append(entry)
     this.#results.set(result.splitId, result)

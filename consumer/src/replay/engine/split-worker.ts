@@ -5,6 +5,7 @@
  * Invariant: every offset of a finished split is accounted for as an output record, a filtered record, or a gap with
  * its cause. Otherwise the replay fails, and the split's output is discarded.
  */
+
 import { throwIfAborted } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
 import { toPlainError } from '@stratalog/proto/threads'
@@ -18,11 +19,12 @@ import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
 import { ReplayDecoder } from '../schemas/replay-decoder.ts'
 import { SchemaLoader } from '../schemas/schema-loader.ts'
 import { type EncoderFactory, encoderFactory } from '../sinks/file-format.ts'
+import type { Misfit } from '../sinks/misfits.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles } from '../sinks/output-files.ts'
 import { PackedEncoder } from '../sinks/packed-records.ts'
 import type { ReplaySource } from '../source.ts'
 import { RateLimiter } from './rate-limiter.ts'
-import { namesFields, needsSchemas, toReplayFilter, type WhereFindings } from './record-filter.ts'
+import { namesFields, needsSchemas, type RecordFilter, toReplayFilter, type WhereFindings } from './record-filter.ts'
 import {
   ChunkCredit,
   ChunkOutput,
@@ -44,6 +46,21 @@ export interface SplitModule {
 
 function openSource({ source, access }: WorkerSetup): ReplaySource {
   return openReplaySource(source, access === undefined ? {} : clientOptionsFrom(access))
+}
+
+/** Marks the keys and values that were not decoded, although the filter or the output depends on their content. */
+export function markLosses(
+  undecoded: readonly Misfit[],
+  filter: RecordFilter | undefined,
+  hasFieldColumns: boolean,
+): Misfit[] {
+  const isNeeded = {
+    key: (filter?.keys ?? filter?.keyPattern) !== undefined,
+    value: namesFields(filter, hasFieldColumns),
+  }
+  return undecoded.map((misfit) =>
+    isNeeded[misfit.field as keyof typeof isNeeded] ? { ...misfit, isLoss: true } : misfit,
+  )
 }
 
 type OutputFactory = (split: ReplaySplit, withHeader: boolean) => SplitOutput | Promise<SplitOutput>
@@ -149,7 +166,10 @@ export class SplitWorker {
     try {
       const read = await this.#copyRecords(output, split, gaps)
       const { file, rejects, misfits: outputMisfits, absentFields } = await output.finish()
-      const misfits = [...this.#decoder.misfits, ...outputMisfits]
+      const { filter, output: target } = this.#setup
+      const form = 'form' in target ? target.form : null
+      const hasFieldColumns = form?.schema.mode === 'json' && (form.format !== 'ndjson' || form.schema.chosen === true)
+      const misfits = [...markLosses(this.#decoder.misfits, filter, hasFieldColumns), ...outputMisfits]
       const { absentFields: absentWhereFields, incomparableFields: incomparableWhereFields } = this.#whereFindings
       return {
         splitId: split.id,

@@ -68,7 +68,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly topics: readonly Omit<ReplayTopic, 'partitions'>[]
   /**
    * Whether every planned record that passed the filter is fully in the output. False if corrupt or deleted records
-   * were skipped, or if any record did not fit the columns and was written to a reject file.
+   * were skipped, if a filter or the columns needed data that was not decoded, or if any record did not fit the columns and was written to a reject file.
    */
   readonly isComplete: boolean
   /** The output's format, compression and schema; null for sinks that do not encode records. */
@@ -134,7 +134,7 @@ export function summarize(
     version: 1,
     manifestId: manifest.id,
     topics: manifest.topics.map(({ partitions: _, ...topic }) => topic),
-    isComplete: rejects.length === 0 && !gaps.some(isLoss),
+    isComplete: describeLosses({ gaps, rejects, misfits }).length === 0,
     ...runFields,
     ...sumOf(ordered),
     splitCount: manifest.splits.length,
@@ -173,12 +173,22 @@ function isLoss({ cause }: ReplayGap): boolean {
 }
 
 /** Describes what is missing from an incomplete output, one line per item. */
-export function describeLosses({ gaps, rejects }: Pick<ReplaySummary, 'gaps' | 'rejects'>): string[] {
+export function describeLosses({
+  gaps,
+  rejects,
+  misfits,
+}: Pick<ReplaySummary, 'gaps' | 'rejects' | 'misfits'>): string[] {
   return [
     ...gaps.filter(isLoss).map(({ topic, partition, startOffset, endOffset, missingCount, cause, detail }) => {
       const why = detail === '' ? '' : `: ${detail}`
       return `${topic}-${partition} ${startOffset} to ${endOffset}: ${missingCount} without a record, ${cause}${why}`
     }),
+    ...misfits
+      .filter((misfit) => misfit.isLoss)
+      .map(
+        ({ topic, partition, firstOffset, count, field, detail }) =>
+          `${topic}-${partition} from ${firstOffset} on: the ${field} of ${count} records was not decoded: ${detail}`,
+      ),
     ...rejects.map(({ path, recordCount }) => `${path}: ${recordCount} records that do not fully fit the columns`),
   ]
 }

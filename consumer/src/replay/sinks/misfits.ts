@@ -48,6 +48,8 @@ export interface Misfit {
   readonly firstOffset: number
   /** Describes the problem with the first such value. */
   readonly detail: string
+  /** Set if a filter or the columns needed the data that was not decoded, which makes the output incomplete. */
+  readonly isLoss?: true
 }
 
 const NAMED_FIELDS_MAX = 100

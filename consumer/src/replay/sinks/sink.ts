@@ -3,7 +3,12 @@
  * is an offset range of one partition.
  */
 import type { LogRecord } from '@stratalog/proto/records'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { RecordFilter } from '../engine/record-filter.ts'
+import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
+import type { ReadPolicy } from '../read-options.ts'
+import type { ReplaySource } from '../source.ts'
 import type { FormOptions } from './form-options.ts'
 
 /**
@@ -47,8 +52,35 @@ export interface RecordSinkContext {
   readonly manifest: ReplayManifest
   /** Whether an earlier run began this replay, even if it finished no split. */
   readonly isResumed: boolean
-  /** The splits that earlier runs finished, in order of completion, each with the result of `splitDone`. */
+  /**
+   * The splits that earlier runs finished, in order of completion, each with the result of `splitDone`. Of the runs
+   * before an append, only the last split is listed.
+   */
   readonly doneSplits: readonly { readonly splitId: string; readonly sinkState: unknown }[]
+  /** The replay's options of these names. */
+  readonly options: ReadPolicy & {
+    readonly source: ReplaySource
+    readonly filter?: RecordFilter | undefined
+    readonly decode?: boolean | undefined
+    readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
+  }
+}
+
+export interface MergedRecord {
+  readonly record: LogRecord
+  readonly split: ReplaySplit
+  /** Whether the record fails the filter's conditions on values or headers. It has passed all others. */
+  readonly isExcluded: boolean
+}
+
+/** A sink that keeps the state of keys, for which it may need the records of all partitions in one order. */
+export interface MergingSink extends RecordSink {
+  /** Whether it needs that order even without a filter. */
+  readonly joinsPartitions: boolean
+  /** Called with the gaps of each split before it is checkpointed. */
+  checkGaps(gaps: readonly ReplayGap[]): void
+  /** Replaces `records`. */
+  merged(records: readonly MergedRecord[]): Promise<void>
 }
 
 /**

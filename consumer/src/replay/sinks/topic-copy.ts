@@ -7,16 +7,22 @@
  * prefix of that order. A resumed run compares the records already written with the source and skips them. Within a
  * run, the idempotent producer prevents duplicates from retries.
  *
+ * A filter on values or headers makes no old value current. It keeps tombstones, and in a compacted topic, a record that
+ * it excludes deletes the key's earlier value.
+ *
  * The copy fails if another client writes to, deletes from or compacts the destination meanwhile.
  */
 import { delay } from '@stratalog/client'
-import { checkOptions, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
+import { type ReplayGap, TOMBSTONES_REMOVED } from '../gap.ts'
+import { checkOptions, fallbackOn, type TopicPartition, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
 import { crc32c, type LogRecord } from '@stratalog/proto/records'
+import { SCHEMA_ID_HEADERS } from '@stratalog/registry'
 import { partitionError } from '../errors.ts'
-import { type ReplaySplit, splitId } from '../manifest.ts'
+import { type ReplaySplit, wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
-import type { RecordSink, RecordSinkContext } from './sink.ts'
+import { SchemaCopy } from './schema-copy.ts'
+import type { MergedRecord, MergingSink, RecordSink, RecordSinkContext } from './sink.ts'
 
 export interface CopiedRecord {
   readonly topic: string
@@ -30,10 +36,9 @@ export interface CopiedRecord {
 
 /**
  * The producer methods that the copy uses; see `createProducer` of @stratalog/producer. The producer must be
- * idempotent, with `acks: 'all'`.
+ * idempotent, with `acks: 'all'`. The caller closes it.
  */
 export interface CopyProducer {
-  close?(): Promise<void>
   /** Writes records in order and resolves when all are acknowledged. */
   sendBatch(
     records: readonly CopiedRecord[],
@@ -42,14 +47,14 @@ export interface CopyProducer {
 
 export interface TopicCopyOptions {
   readonly producer: CopyProducer
-  /** The destination: a topic that exists, and is empty unless a copy is resumed. */
+  /** The destination: a topic that exists, and is empty unless a copy is continued. */
   readonly topic: string
   /** A source for reading the destination topic, normally `clusterSource(client)`. */
   readonly destination: ReplaySource
   /**
    * How records are assigned to partitions. With `same`, each record keeps its partition number. With `key`, records
    * are partitioned by key like a producer does (murmur2). Records without a key then use their old partition number
-   * modulo the partition count.
+   * modulo the partition count, and the source's partitions are merged by timestamp.
    */
   readonly partitioning: 'same' | 'key'
   readonly signal?: AbortSignal | undefined
@@ -65,6 +70,8 @@ const OPTION_NAMES: OptionNames<TopicCopyOptions> = {
 
 /** The state stored in the checkpoint with each split: the destination's end offsets once that split was copied. */
 interface CopyState {
+  /** Absent in checkpoints of release 0.5.0. */
+  readonly topicId?: string
   readonly ends: Readonly<Record<string, number>>
 }
 
@@ -76,16 +83,18 @@ const STABLE_INTERVAL_MS = 500
 /**
  * Creates a sink that copies the records to another topic.
  * Errors: OUTPUT_EXISTS if the destination of a new copy is not empty; INVALID_PARTITIONS if it has too few partitions;
- * CHECKPOINT_MISMATCH if it holds records that this copy did not write; any error of the producer.
+ * CHECKPOINT_MISMATCH if it holds records that this copy did not write; SCHEMA_REQUEST_REJECTED if its registry
+ * has another schema for an id; any error of the producer.
  */
 export function topicCopy(options: TopicCopyOptions): RecordSink {
   checkOptions('topicCopy', options, OPTION_NAMES)
   return new TopicCopy(options)
 }
 
-class TopicCopy implements RecordSink {
+class TopicCopy implements MergingSink {
   readonly kind = 'records'
   readonly name: string
+  readonly joinsPartitions: boolean
   readonly #options: TopicCopyOptions
   readonly #inFlight: Promise<void>[] = []
   /** The end offset of the acknowledged records, by destination partition. */
@@ -95,17 +104,31 @@ class TopicCopy implements RecordSink {
    * partition. Each list is in reverse order, so that the next record can be popped.
    */
   readonly #writtenFingerprints = new Map<number, number[]>()
+  /** The keys that have a value in the destination. Null unless it is compacted and the filter may exclude a later one. */
+  #liveKeys: Set<string> | null = null
+  /** The source topics in which a lost tombstone would leave an old value current in the copy. */
+  readonly #needTombstones = new Set<string>()
+  #schemas: SchemaCopy | null = null
   #partitionCount = 0
+  #topicId = ''
 
   constructor(options: TopicCopyOptions) {
     this.#options = options
     this.name = `topic ${options.topic} by ${options.partitioning}`
+    this.joinsPartitions = options.partitioning === 'key'
   }
 
-  async open({ manifest, doneSplits, isResumed }: RecordSinkContext): Promise<void> {
+  async open(context: RecordSinkContext): Promise<void> {
+    const {
+      manifest,
+      doneSplits,
+      isResumed,
+      options: { filter },
+    } = context
     const { topic, destination, partitioning, signal } = this.#options
     const { partitions, topicId } = await destination.topic(topic, { signal })
     this.#partitionCount = partitions.length
+    this.#topicId = topicId
     const highestSourcePartition = Math.max(
       -1,
       ...manifest.topics.flatMap((each) => each.partitions.map((sourcePartition) => sourcePartition.partition)),
@@ -116,29 +139,69 @@ class TopicCopy implements RecordSink {
     }
     const bounds = await this.#waitForStableBounds(partitions)
     const state = doneSplits.at(-1)?.sinkState as CopyState | undefined
+    if (
+      state !== undefined &&
+      ((state.topicId ?? topicId) !== topicId || Object.keys(state.ends).length !== partitions.length)
+    )
+      throw changedDestination(topic, 0, `${topic} was re-created or has gained partitions since the last run`)
+    if ((filter?.where ?? filter?.whereAny ?? filter?.headers) !== undefined) {
+      const { configs, inheritedConfigs } = (await destination.settings?.({ topic, topicId }, { signal })) ?? {}
+      if ({ ...inheritedConfigs, ...configs }['cleanup.policy']?.includes('compact')) this.#liveKeys = new Set()
+    }
     for (const [index, partition] of partitions.entries()) {
       const { logStartOffset, visibleEnd: endOffset } = bounds[index]!
-      const startOffset = state?.ends[partition] ?? logStartOffset
-      this.#ends.set(partition, startOffset)
-      const id = splitId(topic, partition, startOffset, endOffset)
-      const split = { id, topic, topicId, partition, startOffset, endOffset, bytes: 0, leaderEpoch: null, hosts: [] }
-      const fingerprints = endOffset > startOffset ? await this.#readFingerprints(split) : []
-      if (fingerprints.length > 0 && !isResumed) throw notEmpty(topic, partition)
-      this.#writtenFingerprints.set(partition, fingerprints)
+      const copiedEnd = state?.ends[partition] ?? logStartOffset
+      if (copiedEnd > endOffset)
+        throw changedDestination(topic, partition, `${topic}-${partition} has lost copied records`)
+      this.#ends.set(partition, copiedEnd)
+      const fingerprints: number[] = []
+      const startOffset = this.#liveKeys === null ? Math.max(copiedEnd, logStartOffset) : logStartOffset
+      const split = wholeSplit({ topic, topicId, partition, startOffset, endOffset })
+      for await (const batch of readSplit(destination, split, { signal })) {
+        if (!isResumed) throw notEmpty(topic, partition)
+        batch.forEach((record) => {
+          if (record.offset < copiedEnd) this.#trackKey(record.key, record.value)
+          else fingerprints.push(fingerprintOf(record))
+        })
+        this.#ends.set(partition, batch.lastOffset + 1)
+      }
+      this.#writtenFingerprints.set(partition, fingerprints.reverse())
     }
+    if (context.options.onDeleted !== 'skip') await this.#findTopicsNeedingTombstones(context)
+    this.#schemas = await SchemaCopy.open(context, this.#options)
   }
 
-  async records(records: Iterable<LogRecord>, split: ReplaySplit): Promise<void> {
+  checkGaps(gaps: readonly ReplayGap[]): void {
+    const gap = gaps.find(({ topic, detail }) => detail === TOMBSTONES_REMOVED && this.#needTombstones.has(topic))
+    if (gap !== undefined) throw lostDeletions(gap, gap.endOffset)
+  }
+
+  records(records: Iterable<LogRecord>, split: ReplaySplit): Promise<void> {
+    return this.merged(Array.from(records, (record) => ({ record, split, isExcluded: false })))
+  }
+
+  async merged(records: readonly MergedRecord[]): Promise<void> {
     const batch: CopiedRecord[] = []
     const { topic } = this.#options
-    for (const record of records) {
+    for (const { record: read, split, isExcluded } of records) {
+      const record = isExcluded ? this.#deletionBy(read) : read
+      if (record === null) continue
+      const { key, value, headers, timestamp } = record
+      this.#trackKey(key, value)
+      const preparing = this.#schemas?.prepare(record)
+      if (preparing) await preparing
       const partition = this.#partitionOf(record, split.partition)
       const writtenFingerprint = this.#writtenFingerprints.get(partition)?.pop()
       if (writtenFingerprint === undefined) {
-        const { key, value, headers, timestamp } = record
         batch.push({ topic, partition, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) })
-      } else if (writtenFingerprint !== fingerprintOf(record))
-        throw unexpectedRecordError(topic, partition, split, record)
+      } else if (writtenFingerprint !== fingerprintOf(record)) {
+        const expected = `${split.topic}-${split.partition} at ${record.offset}`
+        throw changedDestination(
+          topic,
+          partition,
+          `${topic}-${partition} holds a different record where ${expected} was expected`,
+        )
+      }
     }
     if (batch.length === 0) return
     if (this.#inFlight.length >= IN_FLIGHT_MAX) await this.#inFlight.shift()
@@ -150,11 +213,37 @@ class TopicCopy implements RecordSink {
 
   async splitDone(): Promise<CopyState> {
     for (const sending of this.#inFlight.splice(0)) await sending
-    return { ends: Object.fromEntries(this.#ends) }
+    const { topic } = this.#options
+    for (const [partition, { length }] of this.#writtenFingerprints) {
+      if (length > 0)
+        throw changedDestination(topic, partition, `${topic}-${partition} holds records that were not copied`)
+    }
+    return { topicId: this.#topicId, ends: Object.fromEntries(this.#ends) }
   }
 
-  async close(): Promise<void> {
-    await this.#options.producer.close?.()
+  /** The old value is in an earlier run's records, or in another partition if the topic's keys have moved. */
+  async #findTopicsNeedingTombstones({ manifest, doneSplits: [first], options }: RecordSinkContext): Promise<void> {
+    const isAppend = first !== undefined && manifest.splits.every(({ id }) => id !== first.splitId)
+    for (const { topic, topicId, partitions } of manifest.topics) {
+      const settings = options.source.settings?.({ topic, topicId }, { signal: this.#options.signal })
+      const hasMovedKeys = (await settings?.catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null)))?.configs['keys.moved'] === 'true'
+      if (isAppend || (hasMovedKeys && this.joinsPartitions)) this.#needTombstones.add(topic)
+      const cut = partitions.find(({ startOffset }) => startOffset > 0)
+      if (cut !== undefined && manifest.from === 'earliest' && this.#needTombstones.has(topic))
+        throw lostDeletions({ topic, partition: cut.partition }, cut.startOffset)
+    }
+  }
+
+  /** Returns the tombstone that stands for a record that the filter excludes; null if none is needed. */
+  #deletionBy(record: LogRecord): LogRecord | null {
+    const { offset, timestamp, key, value, headers } = record
+    if (key === null || !(this.#liveKeys?.has(key.toString('latin1')) ?? value === null)) return null
+    const keyHeaders = headers.filter((header) => value === null || header.key === SCHEMA_ID_HEADERS.key)
+    return { offset, timestamp, key, value: null, headers: keyHeaders }
+  }
+
+  #trackKey(key: Buffer | null, value: Buffer | null): void {
+    if (key !== null) this.#liveKeys?.[value === null ? 'delete' : 'add'](key.toString('latin1'))
   }
 
   async #send(batch: readonly CopiedRecord[]): Promise<void> {
@@ -191,16 +280,6 @@ class TopicCopy implements RecordSink {
       previous = latest
     }
   }
-
-  async #readFingerprints(split: ReplaySplit): Promise<number[]> {
-    const { destination, signal } = this.#options
-    const fingerprints: number[] = []
-    for await (const batch of readSplit(destination, split, { signal })) {
-      batch.forEach((record) => void fingerprints.push(fingerprintOf(record)))
-      this.#ends.set(split.partition, batch.lastOffset + 1)
-    }
-    return fingerprints.reverse()
-  }
 }
 
 function fingerprintOf({ key, value, timestamp }: LogRecord): number {
@@ -215,13 +294,14 @@ function notEmpty(topic: string, partition: number): StratalogError {
   })
 }
 
-function unexpectedRecordError(
-  topic: string,
-  partition: number,
-  split: ReplaySplit,
-  { offset }: LogRecord,
-): StratalogError {
-  const message = `${topic}-${partition} holds a different record where ${split.topic}-${split.partition} at ${offset} was expected`
+function lostDeletions(source: TopicPartition, endOffset: number): StratalogError {
+  const message = `${source.topic}-${source.partition} has lost records before offset ${endOffset} that may have replaced or deleted a copied value`
+  return partitionError('OFFSET_OUT_OF_RANGE', source, message, {
+    hint: 'Copy from a backup that has them, or accept that old values may be current with onDeleted "skip".',
+  })
+}
+
+function changedDestination(topic: string, partition: number, message: string): StratalogError {
   return partitionError('CHECKPOINT_MISMATCH', { topic, partition }, message, {
     hint: 'Another program wrote to the destination, or it lost records. Delete it and copy again.',
   })

@@ -140,17 +140,17 @@ describe('corruption in a data directory', () => {
     await using directory = await simpleLogDirectory()
     const { topic, topicId } = directory
     const notes = [0, 1].map((partition) =>
-      encodeCommittedOffsetsLine({ topic, topicId, partition, logStartOffset: 5, committedEnd: 300 }),
+      encodeCommittedOffsetsLine({ topic, topicId, partition, logStartOffset: 5, committedEnd: 303 }),
     )
     await writeFile(join(directory.dataDir, 'committed-offset-checkpoint'), encodeCommittedOffsets(notes))
     const source = directorySource(directory.dataDir)
-    await assert.rejects(planReplay(source, TOPICS), { code: 'CORRUPT_MESSAGE', message: /t-1 5 to 300$/ })
+    await assert.rejects(planReplay(source, TOPICS), { code: 'CORRUPT_MESSAGE', message: /t-1 5 to 303$/ })
     const manifest = await planReplay(source, { ...TOPICS, skipCorrupt: true })
     const { gaps } = await readAll(source, manifest, { skipCorrupt: true })
     const lost = gaps.filter(({ cause }) => cause === 'corrupt')
     assert.deepEqual(
       lost.map(({ partition, missingCount }) => [partition, missingCount]),
-      [[1, 295]],
+      [[1, 298]],
     )
     const chosen = await planReplay(source, { ...TOPICS, partitions: [0] })
     assert.equal(chosen.topics[0]!.partitions.length, 1)

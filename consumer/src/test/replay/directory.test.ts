@@ -170,7 +170,8 @@ describe('data that is not known to be committed', () => {
     directory.appendGarbage(Buffer.alloc(40, 7))
     await directory.finish(committedEnd)
     const source = directorySource(directory.dataDir)
-    const manifest = await planReplay(source, TOPICS)
+    await assert.rejects(planReplay(source, TOPICS), { code: 'OFFSET_NOT_AVAILABLE', hint: /unsafeToLogEnd.*clamp/ })
+    const manifest = await planReplay(source, { ...TOPICS, onOutOfRange: 'clamp' })
     assert.equal(manifest.topics[0]!.partitions[0]!.endOffset, committedEnd)
     const { records } = await readAll(source, manifest)
     assert.deepEqual(
@@ -219,7 +220,7 @@ describe('a replica that is newer than the committed offsets of its predecessor'
     const last = directory.batches.at(-1)!
     const bytes = await readFile(last.path)
     await writeFile(last.path, bytes.subarray(0, last.position))
-    const shorter = await planReplay(source, TOPICS)
+    const shorter = await planReplay(source, { ...TOPICS, onOutOfRange: 'clamp' })
     assert.equal(shorter.topics[0]!.partitions[0]!.endOffset, last.baseOffset)
     assert.equal((await readAll(source, shorter)).records.length, 290)
     await assert.rejects(readAll(source, manifest), {

@@ -45,7 +45,7 @@ export const RANGE_FLAGS = {
   ),
   clamp: toggle(
     '--clamp',
-    'use the nearest offset if a bound is out of range; with --append, accept a source that ends before the export',
+    'read what the source has, if it lacks the start or the end of the range, or ends before the export',
     { onOutOfRange: 'clamp' },
   ),
   plan: text('--plan <file>', 'run a saved plan instead of creating one'),
@@ -117,7 +117,7 @@ export const OUTPUT_FLAGS = {
   out: text('--out <dir>', 'output directory; must be empty or not exist, except with --append or --resume'),
   append: toggle(
     '--append',
-    'add the records that are new since the last run to the export, or start it if there is none',
+    'add the records that are new since the last run to the export or copy, or start it if there is none',
     { append: true },
   ),
   format: oneOf(
@@ -153,7 +153,10 @@ export const OUTPUT_FLAGS = {
     FILE_COMPRESSIONS,
     (compression) => ({ compression }),
   ),
-  into: text('--into <topic>', 'destination topic; created if it does not exist'),
+  into: text(
+    '--into <topic>',
+    'destination topic; created with the settings and subjects of the source if it does not exist',
+  ),
   partitions: parsed(
     '--partitions <number>',
     'with --into: partition count of the destination; records are partitioned by key',

@@ -8,7 +8,7 @@ const DATA_HELP = "read tiered history, a backup or a broker's data directory in
 const HELP = `
 Positions (--from, --to; --to is exclusive): earliest, latest (the current end), an OFFSET, @TIME (2026-01-31T12:00:00Z, a date or
 ms since 1970), a duration ago such as 7d or 12h, or group:NAME (that group's committed offsets).
-A date or time without a zone is local, also in --after and --before.
+Times select records by their timestamps. A date or time without a zone is local, also in --after and --before.
 
 With --out, each split of the plan becomes a file, OUT/topic=T/part=P/START-END.FORMAT. The directory also gets a checkpoint, a summary
 with counts and SHA-256 sums, and finally _SUCCESS. --resume continues an interrupted replay. Without --out or --into, records are
@@ -18,7 +18,7 @@ written to standard output.
 options and filters. --from applies to the first run and to new topics and partitions, and --to to every run.
 
 Keys and values with a schema id (Avro, Protobuf, JSON Schema) are decoded, and Parquet and Arrow columns get the schemas' types. So do
-Kafka Connect's JSON envelopes, unless --columns json is given. --into copies the bytes.
+Kafka Connect's JSON envelopes, unless --columns json is given. --into copies the bytes and their schemas.
 
 --data needs no broker. It takes a directory, file:///DIRECTORY or s3://BUCKET/PREFIX, with the same parameters as for backup.
 S3 keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY by default.
@@ -29,7 +29,7 @@ Examples:
   stratalog replay orders --format parquet --out lake --append
   stratalog replay orders --data /mnt/backup/broker-1 --format csv --columns json --where 'cents>=10000'
   stratalog replay orders --data s3://logs/prod --format parquet --out history
-  stratalog replay orders --into orders-24 --partitions 24 --checkpoint copy
+  stratalog replay orders --into orders-24 --partitions 24 --checkpoint copy --append
 `
 
 export function replayCommand(): Command {

@@ -7,6 +7,7 @@ const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
   ...toggleReplacements(),
   [/\bschemaRegistry\b/g, '--schema-registry'],
   [/\bdecode: false/g, '--no-decode'],
+  [/\bthe option partitions\b/g, '--partition'],
   [/\bclusterId\b/g, '--cluster-id'],
   [/\bunsafeToLogEnd\b/g, '--unsafe-to-log-end'],
 ]

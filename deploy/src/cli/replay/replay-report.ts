@@ -225,8 +225,11 @@ function summaryLines(summary: ReplaySummary): string[] {
 export function renderAppend(summary: ReplaySummary, { from }: ReplayCommandOptions): string {
   const { total } = summary
   if (total === undefined) return ''
-  const size = `${pluralize(total.recordCount, 'record')} in ${pluralize(total.fileCount, 'file')}`
-  const lines = [`exported in total: ${size}, ${formatBytes(total.fileBytes)}, in ${pluralize(total.runCount, 'run')}`]
+  const files =
+    summary.form === null ? '' : ` in ${pluralize(total.fileCount, 'file')}, ${formatBytes(total.fileBytes)}`
+  const lines = [
+    `exported in total: ${pluralize(total.recordCount, 'record')}${files}, in ${pluralize(total.runCount, 'run')}`,
+  ]
   if (from !== undefined && total.runCount > 1) {
     lines.push('continued at the end of the export; --from applies to the first run and to new topics and partitions')
   }
@@ -236,18 +239,12 @@ export function renderAppend(summary: ReplaySummary, { from }: ReplayCommandOpti
   return lines.map((line) => `${line}\n`).join('')
 }
 
-/** Returns warnings for values that do not fit the export's columns, and for partitions that the source lacks. */
-export function appendWarnings(summary: ReplaySummary, { partition, plan }: ReplayCommandOptions): Warning[] {
+/** Returns warnings for values that do not fit the export's columns. */
+export function appendWarnings(summary: ReplaySummary): Warning[] {
   if (summary.total === undefined) return []
   const misfits = summary.misfits.filter(needsOtherColumns)
   // The lines are in the order of the misfits, and the last may stand for all further ones.
-  const warnings = misfitLines({ ...summary, misfits }).map((message, index) => misfitWarning(misfits[index]!, message))
-  const topics = new Set(summary.topics.map(({ topic }) => topic))
-  const absent = unreadPartitions(summary).filter(({ topic }) => topics.has(topic))
-  if (absent.length === 0 || partition !== undefined || plan !== undefined) return warnings
-  const message = `the source does not have ${partitionList(absent)}`
-  const hint = 'their new records are added by a later append from a source that has them'
-  return [...warnings, { code: 'PARTITIONS_NOT_READ', message, hint }]
+  return misfitLines({ ...summary, misfits }).map((message, index) => misfitWarning(misfits[index]!, message))
 }
 
 function misfitWarning({ reason }: Misfit, message: string): Warning {

@@ -90,8 +90,10 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     // The registry that the environment names does not conflict with `--no-decode`.
     schemaRegistry: resolveSchemaRegistry(options, decode ? process.env : {}) ?? undefined,
   }
-  const kind = target.kind === 'files' ? 'files' : target.kind === 'stdout' && !options.dryRun ? 'text' : undefined
-  checkOptionRules({ ...library, kind }, (rule) => usageError(...usageTexts(form.format, options.columns)[rule]))
+  const kind = ({ files: 'files', topic: 'records', stdout: options.dryRun ? undefined : 'text' } as const)[target.kind]
+  checkOptionRules({ ...library, kind, checkpointDir: options.checkpoint }, (rule) =>
+    usageError(...usageTexts(form.format, options.columns)[rule]),
+  )
   const columns = library.fields === undefined ? options.columns : 'json'
   return {
     topics,
@@ -116,7 +118,7 @@ function formOf({ out = '', format }: ReplayCommandOptions): Pick<FormOptions, '
 /** The message and the hint for each of the library's rules, in terms of flags. */
 function usageTexts(format: string, columns: string): Record<OptionRule, [string, string]> {
   return {
-    appendToFiles: ['--append requires --out', 'add --out DIR'],
+    appendToFiles: ['--append requires --out, or --into with --checkpoint', 'add --out DIR or --checkpoint DIR'],
     streamAsText: [`${format} cannot be written to standard output`, 'add --out DIR, or use ndjson or csv'],
     distinctTopics: ['a topic is given twice', 'list each topic once'],
     oneSplitOption: ['--splits and --split-size cannot be used together', OMIT_ONE],

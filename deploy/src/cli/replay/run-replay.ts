@@ -25,7 +25,6 @@ import {
 import { decodeText, messageOf, pluralize } from '@stratalog/proto'
 import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
-import { unreadTailWarning } from '../../diagnostics/unread-tail.ts'
 import { withClient } from '../cluster/connect.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printDocument, printList } from '../output/printer.ts'
@@ -46,6 +45,7 @@ import {
 } from './replay-report.ts'
 import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { openSource } from './replay-source.ts'
+import type { TopicDestination } from './topic-sink.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
@@ -68,22 +68,28 @@ async function run(
   signal: AbortSignal,
 ): Promise<void> {
   await using source = await openSource(options, client)
-  const onPlan = (manifest: ReplayManifest): Promise<void> => reportPlan(manifest, options, source)
   // An append is planned by the replay itself, which holds the directory's lock.
   const isPlannedByReplay = options.append === true && options.plan === undefined && options.dryRun !== true
   const plan = isPlannedByReplay ? null : await loadOrCreatePlan(request, options, source, signal)
-  if (plan !== null) await onPlan(plan.manifest)
+  if (plan !== null && options.savePlan !== undefined) await savePlan(options.savePlan, plan.manifest)
   if (plan !== null && options.dryRun === true) return printPlan(plan.manifest, options)
+  await using destination = await destinationOf(request, options, client, source, signal)
+  const onPlan = async (manifest: ReplayManifest): Promise<void> => {
+    if (plan === null && options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
+    await destination?.prepare(manifest)
+  }
+  const isAppended = options.append === true && destination !== null
+  const earlierRequest = isAppended ? readCheckpoint(checkpointDirOf(request)!)?.request : undefined
   const bar = new ProgressLine(process.stderr, options.output)
   let lastProgress: ReplayProgress | null = null
   try {
     const summary = await replay({
       ...request.replayOptions,
-      ...(await sinkOf(request, plan?.manifest ?? null, client, options, signal)),
+      ...sinkOf(request, destination),
       source,
-      ...(plan === null
-        ? { plan: { ...request.planOptions, signal }, onPlan }
-        : { manifest: plan.manifest, request: plan.planOptions }),
+      ...(plan === null ? { plan: { ...request.planOptions, signal } } : { manifest: plan.manifest }),
+      request: earlierRequest ?? { ...plan?.planOptions, ...(destination?.isOwned && { ownsDestination: true }) },
+      onPlan,
       signal,
       onProgress: (progress) => {
         lastProgress = progress
@@ -94,7 +100,7 @@ async function run(
     if (options.quiet !== true) printSummary(summary, request, options)
     const warnings = [
       ...decodeWarnings(summary),
-      ...appendWarnings(summary, options),
+      ...appendWarnings(summary),
       ...(options.quiet === true && summary.total === undefined ? misfitWarnings(summary) : []),
     ]
     for (const warning of warnings) printWarning(warning, options.output)
@@ -103,19 +109,6 @@ async function run(
     bar.stop()
     throw signal.aborted ? replayInterruptedError(lastProgress, request, options) : error
   }
-}
-
-/** Saves the plan if requested, and warns if it omits the end of a data directory's log. */
-async function reportPlan(
-  manifest: ReplayManifest,
-  options: ReplayCommandOptions,
-  source: ReplaySource,
-): Promise<void> {
-  if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
-  const stopsAtCommittedEnd = source.kind === 'folder' && options.unsafeToLogEnd !== true
-  const planned = manifest.topics.flatMap(({ topic, partitions }) => partitions.map((range) => ({ topic, ...range })))
-  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, planned) : null
-  if (unreadTail !== null) printWarning(unreadTail, options.output)
 }
 
 /** Formats the time options with their UTC offset, so that the user sees which time zone was assumed. */
@@ -184,20 +177,27 @@ function checkpointDirOf({ target }: ReplayRequest): string | null {
   return target.kind === 'topic' ? target.checkpointDir : null
 }
 
-async function sinkOf(
-  request: ReplayRequest,
-  manifest: ReplayManifest | null,
+async function destinationOf(
+  { target }: ReplayRequest,
+  { resume, append, output }: ReplayCommandOptions,
   client: Client | null,
-  options: ReplayCommandOptions,
+  source: ReplaySource,
   signal: AbortSignal,
-): Promise<{ sink: ReplaySink; checkpointDir?: string }> {
-  const { target, outputFormat } = request
+): Promise<TopicDestination | null> {
+  if (target.kind !== 'topic') return null
+  const checkpoint = resume === true || append === true ? readCheckpoint(target.checkpointDir!) : null
+  const wasOwned = checkpoint === null ? undefined : checkpoint.request['ownsDestination'] === true
+  const { openTopicDestination } = await import('./topic-sink.ts')
+  return await openTopicDestination(client!, source, target, { wasOwned, output, signal })
+}
+
+function sinkOf(
+  { target, outputFormat }: ReplayRequest,
+  destination: TopicDestination | null,
+): { sink: ReplaySink; checkpointDir?: string | undefined } {
   if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...outputFormat } }
   if (target.kind === 'stdout') return { sink: { kind: 'text', ...outputFormat, write: writeRecordData } }
-  if (client === null || manifest === null) throw new Error('writing a topic requires a client and a plan')
-  const { createTopicSink } = await import('./topic-sink.ts')
-  const sink = await createTopicSink(client, target, manifest, options.output, signal)
-  return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }
+  return { sink: destination!.sink, checkpointDir: target.checkpointDir ?? undefined }
 }
 
 function printPlan(manifest: ReplayManifest, { output }: ReplayCommandOptions): void {
@@ -215,7 +215,7 @@ function printSummary(summary: ReplaySummary, { target }: ReplayRequest, options
 
 /** Creates the error for a replay that has ended with some records missing from the output. */
 function incompleteError(summary: ReplaySummary, { target }: ReplayRequest): CommandError {
-  const { gaps, rejectedCount } = summary
+  const { gaps, rejectedCount, misfits } = summary
   const rejects = rejectedCount === 0 ? null : describeRejects(summary)
   const lost = gaps.filter(({ cause }) => cause === 'corrupt' || cause === 'deleted')
   const missingCount = lost.reduce((sum, gap) => sum + gap.missingCount, 0)
@@ -225,6 +225,9 @@ function incompleteError(summary: ReplaySummary, { target }: ReplayRequest): Com
   const parts = [
     ...(missingCount === 0 ? [] : [`${pluralize(missingCount, 'record')} skipped${location}`]),
     ...(rejects ? [rejects.message] : []),
+    ...misfits
+      .filter(({ isLoss }) => isLoss)
+      .map(({ count, field }) => `${pluralize(count, field!)} not decoded (--no-decode reads all as bytes)`),
   ]
   const hint = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
   return new CommandError(
@@ -260,7 +263,7 @@ async function savePlan(path: string, manifest: ReplayManifest): Promise<void> {
   } catch (cause) {
     if (!(cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')) throw fileError(path, cause)
     const existingPlan = await readPlan(path).catch(() => null)
-    if (existingPlan?.id === manifest.id) return
+    if (existingPlan?.id === manifest.id && existingPlan.from === manifest.from) return
     const message = `${path} already exists, and is ${existingPlan === null ? 'not a plan' : 'another plan'}`
     throw new CommandError('USAGE', message, 'give another file', EXIT_STATUS.alreadyExists)
   }

@@ -165,6 +165,7 @@ export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags
   readonly latest?: boolean
   readonly envelope?: ReadContext['envelope']
   readonly skipCorrupt?: true
+  readonly allowIncomplete?: true
   /** False with `--no-spreadsheet`. */
   readonly spreadsheet: boolean
   /** False with `--no-table`. */
@@ -200,6 +201,10 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     if (reporter.hasWarned('RECORDS_SKIPPED')) {
       const message = 'the result is incomplete, because corrupt batches were skipped'
       throw new CommandError('INCOMPLETE', message, 'the warnings above locate them')
+    }
+    if (reporter.hasWarned('RECORDS_MISSING') && options.allowIncomplete !== true) {
+      const message = 'the result is incomplete, because records were deleted before they were read'
+      throw new CommandError('INCOMPLETE', message, 'exclude their offsets in the query, or give --allow-incomplete')
     }
   } catch (error) {
     if (signal.aborted) throw interruptedError('the query was interrupted', 'its output may be incomplete')
@@ -264,7 +269,16 @@ async function withLog(
   await using inProcess = new FilePool({ source, schemaRegistry, threadCount: 0 })
   await using threads = new FilePool({ source, schemaRegistry, threadCount: parallelism })
   const settings = { parallelism, skipCorrupt: options.skipCorrupt === true, usesTables: options.table }
-  await action(logSource({ ...context, ...settings, source, client, pools: { inProcess, threads } }))
+  await action(
+    logSource({
+      ...context,
+      ...settings,
+      allowsIncomplete: options.allowIncomplete === true,
+      source,
+      client,
+      pools: { inProcess, threads },
+    }),
+  )
 }
 
 function readText({ topic, table, log }: ReadReport): string {

@@ -92,7 +92,9 @@ export async function planTasks(
   ranges: readonly PartitionOffsetRange[],
   { source, pools, parallelism, skipCorrupt, signal }: LogContext,
 ): Promise<{ readonly tasks: ReplaySplit[][]; readonly bytes: number; readonly pool: FilePool }> {
-  const planOptions = { topics: [name], splitBytes: SPLIT_BYTES, skipCorrupt, signal }
+  // The topic's reader has dealt with the source's omissions.
+  const scope = { partitions: ranges.map(({ partition }) => partition), onOutOfRange: 'clamp' } as const
+  const planOptions = { topics: [name], ...scope, splitBytes: SPLIT_BYTES, skipCorrupt, signal }
   const splits = ranges.length === 0 ? [] : (await planSelectedRanges(source, planOptions, async () => ranges)).splits
   const bytes = bytesOf(splits)
   const sorted = splits.toSorted((a, b) => a.partition - b.partition || a.startOffset - b.startOffset)

@@ -26,6 +26,8 @@ export interface LogContext extends ReadContext {
   readonly pools: { readonly inProcess: FilePool; readonly threads: FilePool }
   readonly parallelism: number
   readonly skipCorrupt: boolean
+  /** Whether a query may omit the records that the source lacks. */
+  readonly allowsIncomplete: boolean
   /** False with `--no-table`. */
   readonly usesTables: boolean
 }

@@ -10,9 +10,12 @@ import {
   DiskKeyCache,
   EMPTY_VIEW,
   type FileOrigin,
+  type Omission,
+  omissionError,
   planRound,
   randomId,
   runRowTask,
+  settledBounds,
   TASK_RECORD_COUNT,
   type TableView,
   UpsertRounds,
@@ -24,8 +27,8 @@ import { type Checkpoint, checkTopic, parseTableLocation } from '@stratalog/iceb
 import { TIMESTAMP_FIELD_ID } from '@stratalog/iceberg/write'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { DEFAULT_TABLE_SETTINGS } from '@stratalog/proto/table-settings'
-import { unreadTailWarning } from '../../diagnostics/unread-tail.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
+import { overlaps, regionOfRange } from '../query/selection.ts'
 import { currentFiles, type FileSet, LOCAL_FILES, temporaryFile } from './current-files.ts'
 import { latestRows, withoutPruning } from './latest-rows.ts'
 import { explainWriteError, type LogFiles, type LogPart, planTasks, readLog } from './log-files.ts'
@@ -78,20 +81,17 @@ export function logSource(context: LogContext): TopicSource {
 }
 
 async function openReader(name: string, context: LogContext): Promise<TopicReader> {
-  const { source, client, reporter, signal } = context
+  const { source, client, signal } = context
   const topic = await source.topic(name, { signal })
-  const partitions = topic.partitions.map((partition) => ({ topic: topic.topic, topicId: topic.topicId, partition }))
-  const ranges = (await source.bounds(partitions, { signal })).map(({ logStartOffset, visibleEnd }, index) => {
-    return { ...partitions[index]!, startOffset: logStartOffset, endOffset: visibleEnd }
+  const selected = [{ ...topic, selected: topic.partitions }]
+  const { partitions, omissions } = await settledBounds(source, selected, () => context.allowsIncomplete, { signal })
+  const ranges = partitions.map(({ topic, topicId, partition, logStartOffset, visibleEnd }) => {
+    return { topic, topicId, partition, startOffset: logStartOffset, endOffset: visibleEnd }
   })
-  if (source.spec.kind === 'folder' && !source.spec.unsafeToLogEnd) {
-    const warning = await unreadTailWarning(source.spec.dir, source, ranges)
-    if (warning !== null) reporter.warn(warning)
-  }
   const [info = null] = (await client?.admin.tables.list({ topics: [name] }, { signal })) ?? []
   const latest = context.latest ?? info?.mode === 'upsert'
   const envelope = latest ? (context.envelope ?? info?.envelope ?? (await findEnvelope(name, context))) : 'none'
-  return new TopicReader(name, topic, ranges, info, { ...context, latest, envelope })
+  return new TopicReader(name, topic, ranges, omissions, info, { ...context, latest, envelope })
 }
 
 /** Returns the setting of a topic without a table. */
@@ -112,6 +112,7 @@ class TopicReader {
   readonly #info: TableInfo | null
   readonly #context: LogContext
   readonly #wholeLog: LogPart
+  readonly #omissions: readonly Omission[]
   /** The partitions whose first records were deleted. */
   readonly #cutPartitions: readonly number[]
   readonly #openedAtMs = Date.now()
@@ -122,10 +123,12 @@ class TopicReader {
     name: string,
     topic: SourceTopic,
     ranges: readonly PartitionOffsetRange[],
+    omissions: readonly Omission[],
     info: TableInfo | null,
     context: LogContext,
   ) {
     this.#topic = topic
+    this.#omissions = omissions
     this.#info = info
     this.#context = context
     const columns = withDeclaredFields(BUILT_IN_COLUMNS, info?.fields ?? '')
@@ -140,6 +143,12 @@ class TopicReader {
     const { topic } = this.#topic
     const files = await this.#readTable(given)
     const request = this.#widened(given)
+    const omission = this.#omissions.find((each) => overlaps(request.selection, regionOfRange(each)))
+    if (omission !== undefined)
+      throw omissionError(
+        omission,
+        'To omit those records, give --allow-incomplete, or exclude them by _partition and _offset.',
+      )
     const { tail = this.#wholeLog, gaps = [], checkpoint, snapshot } = this.#table ?? {}
     const isUpsert = snapshot?.isUpsert ?? context.envelope === 'debezium'
     const runsRounds = isUpsert && !this.#isTableCurrent

@@ -310,7 +310,8 @@ test('a replay of a data directory warns of records beyond the checkpoint of com
     site.run('replay', 'tail', '--data', broker!.dataDir, ...args)
   assert.doesNotMatch((await replay()).stderr, /warning/)
   copyFileSync(directory.join('earlier'), checkpoint)
-  assert.match((await replay()).stderr, /TAIL_NOT_READ.*tail-0 from offset 1/)
+  assert.match((await replay()).stderr, /^error: OFFSET_NOT_AVAILABLE.*tail-0 only up to offset 1/)
+  assert.doesNotMatch(String((await replay('--clamp')).stdout), /just before a crash/)
   assert.match(String((await replay('--unsafe-to-log-end')).stdout), /just before a crash/)
 })
 

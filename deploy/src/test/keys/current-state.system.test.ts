@@ -106,12 +106,11 @@ test('no retention is inherited, and a chosen one is kept closely', async () => 
   assert.notEqual(await store.get('requests', 'request 7'), null)
 })
 
-test('enabling the index, and each repair of misplaced keys, warns', async () => {
+test('enabling the index, and deleting misplaced keys, warns', async () => {
   await client.admin.createTopic({ name: 'orders', partitionCount: 2 })
   const producer = createProducer(client)
   for (const partition of [0, 1]) await producer.send({ topic: 'orders', partition, key: 'a', value: '1' })
   assert.match(await warningsOf('topic alter orders --set key.index=true'), /murmur2_random/)
   await until(async () => (await store.describeIndex('orders')).some(({ state }) => state === 'misplaced'), 'the index')
   assert.match(await warningsOf('topic delete-records orders --partition 0 --before end --dry-run'), /older value/)
-  assert.match(await warningsOf('replay orders --into copy --partitions 2'), /older value/)
 })

@@ -51,7 +51,9 @@ test('a query reads the table and the newer records, each once, and reports what
   await sql.send('events', [{ value: { n: 4.5 } }])
   for (const isCommitted of [false, true]) {
     if (isCommitted) await sql.syncTable('events')
-    const { rows, warnings } = await sql.query('select n from events order by 1')
+    const refused = await runCommand(['sql', 'select n from events'], { bootstrap: sql.broker.bootstrap })
+    assert.equal(refused.status, 6, refused.stderr)
+    const { rows, warnings } = await sql.query('select n from events order by 1', '--allow-incomplete')
     assert.deepEqual(
       rows,
       [0, 1, 2, 4.5].map((n) => ({ n })),
@@ -64,7 +66,15 @@ test('a query reads the table and the newer records, each once, and reports what
 
   const copy = sql.directory.join('copy')
   cpSync(location, copy, { recursive: true })
-  const offline = await runCommand(['sql', 'select count(*) as n from events', '--data', copy, '--format', 'csv'])
+  const offline = await runCommand([
+    'sql',
+    'select count(*) as n from events',
+    '--data',
+    copy,
+    '--format',
+    'csv',
+    '--allow-incomplete',
+  ])
   assert.equal(String(offline.stdout), 'n\n4\n', offline.stderr)
 })
 
