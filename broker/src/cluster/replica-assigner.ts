@@ -6,6 +6,7 @@
  */
 import { REMOTE_STORAGE_ENABLE } from '../config/remote-storage-rules.ts'
 import { resolveTopicConfig, TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from '../config/topic-config.ts'
+import { MIN_INSYNC_REPLICAS } from '../config/topic-config-keys.ts'
 import { type MetadataImage, replicaOfPartition, type TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataSubscriber } from '../metadata/metadata-log.ts'
 import type { MetadataRecord, RecordOf } from '../metadata/metadata-records.ts'
@@ -150,7 +151,10 @@ export class ReplicaAssigner implements MetadataSubscriber {
       topicId: topic.topicId,
       config: {
         partitionCount: topic.partitions.length,
-        ...resolveTopicConfig(isInternalTopic(topic.name) ? neverTiered(topic.configs) : topic.configs, topicDefaults),
+        ...resolveTopicConfig(
+          isInternalTopic(topic.name) ? withInternalSettings(topic.configs) : topic.configs,
+          topicDefaults,
+        ),
       },
       usesDiskReserve: isInternalTopic(topic.name),
       partitionCount: topic.partitions.length,
@@ -171,8 +175,9 @@ export class ReplicaAssigner implements MetadataSubscriber {
   }
 }
 
-function neverTiered(configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  return new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false']])
+/** Internal topics are never tiered, and the cluster chooses their replication factor. */
+function withInternalSettings(configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false'], [MIN_INSYNC_REPLICAS, '1']])
 }
 
 function changesTopicDefaults(record: RecordOf<'broker-settings-changed' | 'cluster-intent-changed'>): boolean {

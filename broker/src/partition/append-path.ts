@@ -12,7 +12,6 @@
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
-import { isInternalTopic } from '../metadata/topic-name.ts'
 import { canAcceptRecords } from '../replication/disk-space-gate.ts'
 import { atCapacity } from '../runtime/capacities.ts'
 import type { Listeners } from '../runtime/listeners.ts'
@@ -185,13 +184,9 @@ export class AppendPath implements Tickable {
       this.onCommitted(this.#parts.group.highWatermark)
   }
 
-  /** Internal topics are exempt from `min.insync.replicas`, because the cluster chooses their replication factor. */
   #needsMoreThanMajority(): boolean {
-    const { group, topic } = this.#parts
     const { inSyncReplicasMin } = this.#config
-    return (
-      inSyncReplicasMin > 1 && inSyncReplicasMin > (group.members.voters.length >> 1) + 1 && !isInternalTopic(topic)
-    )
+    return inSyncReplicasMin > 1 && inSyncReplicasMin > (this.#parts.group.members.voters.length >> 1) + 1
   }
 
   #tooFewReplicasError(): StratalogError | null {
