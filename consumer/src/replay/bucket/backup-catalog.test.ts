@@ -69,7 +69,7 @@ class Backup {
       clusterId: 'c',
       foundingId: null,
       createdAt: new Date(0).toISOString(),
-      asOf: null,
+      asOf: new Date(0).toISOString(),
       topics: [{ ...TOPIC, ...settings, missingSince: null, delayedJobs: null, partitions }],
       groups: [],
       access: null,
@@ -81,7 +81,7 @@ class Backup {
 
   /** Returns each record's offset and file, and then the gaps. */
   async read(afterPlan: () => void = () => {}): Promise<string[]> {
-    const { splits } = await planReplay(this.source, { topics: ['t'] })
+    const { splits } = await planReplay(this.source, { topics: ['t'], onOutOfRange: 'clamp' })
     afterPlan()
     const records: string[] = []
     const gaps: string[] = []

@@ -6,15 +6,17 @@ import {
   type BackupTopic,
   currentFiles,
   MANIFEST_FILE,
+  omissionsOf,
 } from '@stratalog/bucket/backup'
 import type { OffsetRange } from '../gap.ts'
-import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
+import type { Omission, SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
 import {
   ambiguousTopic,
   type Catalog,
   type PartitionReference,
   type StoredPartition,
   type TopicChoice,
+  UNKNOWN_TAIL,
   unknownPartition,
   unknownTopic,
   unknownTopicId,
@@ -74,13 +76,34 @@ export class BackupCatalog implements Catalog {
     return this.#backup.topics.find((topic) => topic.topicId === topicId) ?? null
   }
 
+  /** Skipped batches are not among them, because a read reports those as corrupt. */
+  async omissions({ topic, topicId }: SourceTopic, selected: readonly number[]): Promise<Omission[]> {
+    const { topics, asOf } = this.#backup
+    const saved = omissionsOf(
+      this.#backup,
+      topics.filter((each) => each.topicId === topicId),
+    )
+    return saved.flatMap(({ code, topicId: concerned, range, loss, message }) => {
+      if (code === 'RECORDS_DAMAGED' || (concerned === null && asOf !== null)) return []
+      const where = range === undefined ? UNKNOWN_TAIL : ({ ...range, kind: loss ? 'head' : 'tail' } as const)
+      const text = { reason: `the backup is incomplete: ${message}`, hint: 'See `stratalog backup verify`.' }
+      return selected.flatMap((partition) =>
+        partition === (range?.partition ?? partition) ? { topic, partition, ...where, ...text } : [],
+      )
+    })
+  }
+
   async partition(reference: PartitionReference): Promise<StoredPartition> {
     const store = this.#store
     const topic = this.#backup.topics.find(({ topicId }) => topicId === reference.topicId)
     if (topic === undefined) throw unknownTopicId(store.url, reference)
     const partition = topic.partitions[reference.partition]
     if (partition === undefined) throw unknownPartition(store.url, reference)
-    return { ...historyOf(partition), store, version: this.#backup.sha256 }
+    const skipsBatches = this.#backup.omissions.some(
+      ({ code, topicId, range }) =>
+        code === 'RECORDS_DAMAGED' && topicId === topic.topicId && range?.partition === partition.partition,
+    )
+    return { ...historyOf(partition, skipsBatches), store, version: this.#backup.sha256 }
   }
 
   async refresh(reference: PartitionReference, options: SourceCallOptions): Promise<StoredPartition> {
@@ -113,7 +136,10 @@ function choiceOf({ topicId, missingSince }: BackupTopic): TopicChoice {
 }
 
 /** Selects the same files as a restore: below the end of a compacted copy, that copy replaces the original files. */
-function historyOf(partition: BackupPartition): Pick<StoredPartition, 'history' | 'leaderEpochMax' | 'lostRanges'> {
+function historyOf(
+  partition: BackupPartition,
+  skipsBatches: boolean,
+): Pick<StoredPartition, 'history' | 'leaderEpochMax' | 'lostRanges'> {
   const { endOffset, compacted, hasLostFiles } = partition
   // An interrupted run may have saved less than the cluster had deleted.
   const startOffset = Math.min(partition.logStartOffset, endOffset)
@@ -128,7 +154,7 @@ function historyOf(partition: BackupPartition): Pick<StoredPartition, 'history' 
   // A run extends a file over the control batches that follow it, so a gap after a file means skipped records. Only
   // a gap at the start of the log or after a compacted copy can consist of control batches.
   const isLost = (gap: OffsetRange): boolean =>
-    hasLostFiles || (gap.startOffset > startOffset && gap.startOffset !== compacted?.endOffset)
+    hasLostFiles || skipsBatches || (gap.startOffset > startOffset && gap.startOffset !== compacted?.endOffset)
   return {
     history: { startOffset, endOffset, entries },
     leaderEpochMax: partition.leaderEpoch,

@@ -25,6 +25,7 @@ import type { OffsetRange } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import {
   emptyChunk,
+  type Omission,
   type PartitionOffsetRange,
   type ReplaySourceSpec,
   type SourceBounds,
@@ -89,6 +90,10 @@ export class BucketReader {
 
   async settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null> {
     return await (await this.#open(options)).settings(topicId, options)
+  }
+
+  async omissions(topic: SourceTopic, selected: readonly number[], options: SourceCallOptions): Promise<Omission[]> {
+    return await (await this.#open(options)).omissions(topic, selected, options)
   }
 
   async bounds(partitions: readonly TopicPartition[], options: SourceCallOptions): Promise<SourceBounds[]> {

@@ -73,6 +73,7 @@ export function bucketSource(url: string, options: BucketSourceOptions = {}): Re
     topicNames: async (callOptions = {}) => (await open()).topicNames(callOptions),
     topic: async (name, callOptions = {}) => (await open()).topic(name, callOptions),
     settings: async ({ topicId }, callOptions = {}) => (await open()).settings(topicId, callOptions),
+    omissions: async (topic, selected, callOptions = {}) => (await open()).omissions(topic, selected, callOptions),
     bounds: async (partitions, callOptions = {}) => (await open()).bounds(partitions, callOptions),
     offsetsForTime: async (queries, callOptions = {}) => (await open()).offsetsForTime(queries, callOptions),
     committedOffsets: async (groupId, partitions, callOptions = {}) =>

@@ -2,7 +2,7 @@
 import type { History, ObjectStore } from '@stratalog/bucket'
 import { joinFirst, StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { OffsetRange } from '../gap.ts'
-import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
+import type { Omission, SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
 
 export interface PartitionReference extends TopicPartition {
   readonly topicId: string
@@ -31,6 +31,8 @@ export interface Catalog {
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the name is ambiguous. */
   topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic>
   settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null>
+  /** Returns what the copy is known to lack of the `selected` partitions. */
+  omissions(topic: SourceTopic, selected: readonly number[], options: SourceCallOptions): Promise<Omission[]>
   /**
    * Returns the referenced version, or the current one if that is gone.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID.
@@ -47,6 +49,13 @@ export interface TopicChoice {
   readonly topicId: string
   /** Helps the user to tell the choices apart. */
   readonly description: string
+}
+
+/** The range of an omission whose offsets are not known. */
+export const UNKNOWN_TAIL: Pick<Omission, 'kind' | 'startOffset' | 'endOffset'> = {
+  kind: 'tail',
+  startOffset: 0,
+  endOffset: Number.MAX_SAFE_INTEGER,
 }
 
 const LISTED_NAMES_MAX = 10

@@ -17,19 +17,21 @@ import {
   readClusterManifest,
   readCurrentManifest,
   readManifest,
+  type SavedTopic,
   SubdirectoryStore,
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
 import { mapConcurrently } from '@stratalog/proto'
 import { invalidField } from '../errors.ts'
-import type { SourceCallOptions, SourceSettings, SourceTopic } from '../source.ts'
+import type { Omission, SourceCallOptions, SourceTopic } from '../source.ts'
 import {
   ambiguousTopic,
   type Catalog,
   type PartitionReference,
   type StoredPartition,
   type TopicChoice,
+  UNKNOWN_TAIL,
   unknownPartition,
   unknownTopic,
   unknownTopicId,
@@ -172,13 +174,30 @@ export class TieredCatalog implements Catalog {
     }
   }
 
-  async settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null> {
+  async settings(topicId: string, options: SourceCallOptions): Promise<SavedTopic | null> {
     for (const { clusterId, key } of await listClusterManifests(this.#store, options)) {
       const topics = clusterId === this.#clusterId ? (await readClusterManifest(this.#store, key, options)).topics : []
       const topic = topics.find((each) => each.topicId === topicId)
       if (topic !== undefined) return topic
     }
     return null
+  }
+
+  async omissions(
+    { topic, topicId }: SourceTopic,
+    selected: readonly number[],
+    options: SourceCallOptions,
+  ): Promise<Omission[]> {
+    // The history is readable without a cluster manifest.
+    const saved = await this.settings(topicId, options).catch((error: unknown) => {
+      if (!isLostObject(error)) throw error
+    })
+    if (saved?.isUploading !== false || saved.deletedAtMs !== null) return []
+    const text = {
+      reason: `uploads of ${topic} were off, so the bucket lacks all later records`,
+      hint: 'Read the cluster.',
+    }
+    return selected.map((partition) => ({ topic, partition, ...UNKNOWN_TAIL, ...text }))
   }
 
   async partition(reference: PartitionReference, options: SourceCallOptions): Promise<StoredPartition> {

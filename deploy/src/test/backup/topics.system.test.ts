@@ -111,6 +111,9 @@ test('a backup waits for an open transaction that hides acknowledged records, or
   assert.match(early.stderr, /TRANSACTION_OPEN: ledger-0 is saved only up to offset 0/)
   assert.match((await target.runIncomplete('restore', directory.path, '--dry-run')).stderr, /TRANSACTION_OPEN/)
   await source.runIncomplete('backup', 'verify', directory.path)
+  const replay = ['replay', name, '--data', directory.path]
+  assert.match((await runCommand(replay)).stderr, /^error: OFFSET_NOT_AVAILABLE.*a transaction is open/)
+  await source.run(...replay, '--clamp')
   const waiting = source.run('backup', directory.path, '--topic', name, '--transaction-wait', '5m')
   await eventually(async () => assert.equal((await source.client.admin.transactions.list()).transactions.length, 1))
   await end(false)
@@ -243,6 +246,9 @@ test('records that were deleted between two runs fail every command, until they 
     assert.equal(JSON.parse(String(stdout)).isComplete, false)
   }
   assert.deepEqual(await contents(target, topic), ['c=1'])
+  const replay = ['replay', topic, '--data', directory.path]
+  assert.match((await runCommand(replay)).stderr, /^error: OFFSET_NOT_AVAILABLE.*offsets 0 to 1 of missed-0/)
+  await source.run(...replay, '--from', '2')
   await source.run(...backup, '--allow-incomplete')
   assert.match((await source.run(...backup)).stderr, /RECORDS_MISSED/)
   await source.runIncomplete('backup', 'verify', directory.path)

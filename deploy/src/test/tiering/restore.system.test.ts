@@ -6,6 +6,7 @@ import { suite, test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
 import { BackupService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
+import { runCommand } from '../run-command.ts'
 import { TieredCluster } from './tiered-cluster.ts'
 
 const HOUR_MS = 3_600_000
@@ -87,6 +88,10 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     assert.deepEqual(await target.records('t'), written)
     assert.equal((await target.client.admin.fetchOffsets('readers'))[0]?.offset, 10)
     assert.deepEqual(await target.client.admin.security.listUsers(), [])
+    assert.match(
+      (await runCommand(['replay', 't', '--data', source.bucketUrl])).stderr,
+      /^error: .*uploads of t were off/,
+    )
   })
 
   test('keeps the earliest offset when the deleted records were followed by control batches', async () => {
