@@ -13,9 +13,20 @@ export interface JsonLine {
 
 /** Removes white space and unnecessary escapes from valid JSON. */
 export function compactJson(text: string): string {
-  return jsonTokens(text)
-    .map((token) => (token.startsWith('"') ? JSON.stringify(stringOf(token)) : token))
-    .join('')
+  return jsonTokens(text).map(compactToken).join('')
+}
+
+/** Spells a key of valid JSON in one way, however a program has laid it out: compact, and `12.0` as `12`. */
+export function keyJson(text: string): string {
+  return /^\d+$/.test(text)
+    ? text
+    : jsonTokens(text)
+        .map((token) => compactToken(token.replace(/^(-?\d+)\.0+$/, '$1')))
+        .join('')
+}
+
+function compactToken(token: string): string {
+  return token.startsWith('"') ? JSON.stringify(stringOf(token)) : token
 }
 
 export function indentedJson(text: string): string {

@@ -371,3 +371,10 @@ test('a busy live stream is sampled and reports the ratio, and deleting the topi
   assert.equal(events.at(-1)?.['code'], 'UNKNOWN_TOPIC_OR_PARTITION')
   assert.equal((await requestHttp(broker.bootstrap, '/v1/topics/busy/live')).status, 404)
 })
+
+test('an object key does not depend on the layout of the request', async () => {
+  await requestHttp(broker.bootstrap, '/v1/topics', { method: 'POST', body: '{"name":"layouts"}' })
+  const path = '/v1/topics/layouts/records'
+  await requestHttp(broker.bootstrap, path, { method: 'POST', body: '{"records":[{"key":{ "n": 1.0 },"value":"x"}]}' })
+  assert.equal(JSON.parse((await requestHttp(broker.bootstrap, `${path}.ndjson`)).text).key, '{"n":1}')
+})

@@ -87,7 +87,8 @@ test('JSON keeps its source text, except for the layout of a key', () => {
     ['1.10'],
     ['1e400'],
     ['-0'],
-    ['{ "b":1,  "2":"\\u00e9", "b":1.0 }', '{"b":1,"2":"é","b":1.0}'],
+    ['12.0', '12'],
+    ['{ "b":1,  "2":"\\u00e9", "b":1.0 }', '{"b":1,"2":"é","b":1}'],
     ['[1, 653247040368672769 ]', '[1,653247040368672769]'],
   ]) {
     const record = read(`{"key":${text},"value":${text}}`, JSONL)
@@ -132,4 +133,8 @@ test('jsonl rejects ambiguous input', () => {
   ]
   for (const [text, complaint] of refused) assert.throws(() => read(text, JSONL, 3), complaint, text)
   assert.throws(() => read('{"id":1,"id":2}', { ...LINES, keyField: 'id' }), /the field "id" twice/)
+})
+
+test('a key from a CSV cell is trimmed', () => {
+  assert.equal(String(read('{"id":" a 1 "}', { ...LINES, format: 'csv', keyField: 'id' }).key), 'a 1')
 })

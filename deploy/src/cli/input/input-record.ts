@@ -7,7 +7,7 @@
  * A key loses its white space, so that its identity does not depend on the layout of a file.
  */
 import { type JsonMember, jsonItems, jsonMembers, nearestName, unitHint } from '@stratalog/proto'
-import { compactJson } from '@stratalog/proto/json-text'
+import { keyJson } from '@stratalog/proto/json-text'
 import type { RecordPart, SchemaKey } from '@stratalog/registry'
 import { CommandError } from '../../diagnostics/command-error.ts'
 
@@ -122,7 +122,9 @@ function plainRecord(
 
 function recordWithKeyField(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
   checkJson(text, location)
-  const keyText = keyTextOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
+  const fieldText = keyTextOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
+  const isCell = rules.format === 'csv' && fieldText.startsWith('"')
+  const keyText = isCell ? JSON.stringify(parseJsonString(fieldText).trim()) : fieldText
   const key = bytesOf(keyText, 'key', location)
   const record = { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
   return withJsonParts(record, rules, (part) => (part === 'key' ? keyText : text))
@@ -222,7 +224,7 @@ function readBytes(fields: Fields, name: string, location: LineLocation): Buffer
 
 function bytesOf(text: string, name: string, location: LineLocation): Buffer | null {
   if (text === 'null') return null
-  if (!text.startsWith('"')) return Buffer.from(name === 'key' && /^[{[]/.test(text) ? compactJson(text) : text)
+  if (!text.startsWith('"')) return Buffer.from(name === 'key' ? keyJson(text) : text)
   const content = parseJsonString(text)
   if (!LONE_SURROGATE.test(content)) return Buffer.from(content)
   throw invalidLine(location, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)

@@ -137,6 +137,7 @@ test('a .json file has one array, or values in any layout', async () => {
 test('JSON that is not one value per line needs --format', async () => {
   const lines = { format: undefined } as unknown as Options
   assert.match((await read('[{"a":1},{"a":2}]', lines))[0]!, /^INPUT_INVALID.*--format json-array/)
+  assert.match((await read('[{"a":1}]', { ...lines, file: ['a.jsonl'] }))[0]!, /--format json-array/)
   assert.match((await read('{\n  "a": 1\n}\n', lines))[0]!, /^INPUT_INVALID.*--format whole/)
   assert.deepEqual(await read('{\n  "a": 1\n}\n', { format: 'whole' }), ['{\n  "a": 1\n}\n'])
 })
@@ -194,6 +195,7 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a,b\nx,\nDoe, Jo,\ny,\n', /^INPUT_INVALID: line 3 has 3 cells/],
     ['a,b\n1,2\n3,4,5\n', /^INPUT_INVALID: line 3 has 3 cells/, { allowRaggedRows: true }],
     ['name\nAnn\nDoe, Jo\nBob\n', /^INPUT_INVALID: line 3 has 2 cells/],
+    ['a,b,c\nx,y,2\nTotal,,2\n', /^INPUT_INVALID: line 3 looks like a row of totals.*--column-type 'a=string'/],
     ['a,b\n1,2\na,b\n', /^INPUT_INVALID: line 3 repeats the header/],
     ['a,b\n1,2\n"3,4\n5,6\n', /^INPUT_INVALID: line 3 has a quote that is never closed/],
     ['a,b\n1,"x\n2,"y"\n', /^INPUT_INVALID: line 2 has text after the closing quote in column 2/],

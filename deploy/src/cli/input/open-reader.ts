@@ -102,7 +102,7 @@ class LineReader extends InputLines implements InputReader {
     if (this.#rules.keySeparator !== null || (this.#isFormatGiven && !isJsonInput(this.#rules))) return
     const hint = (other: string): string => `${other}, or --format lines if each line is a value`
     if (isObject) throw invalidLine(this, 'begins a JSON object that spans several lines', hint(WHOLE_HINT))
-    if (this.#isFormatGiven ? isArray && !isJsonText(text) : isArray && this.#rules.format === 'lines')
+    if (isArray && !(this.#isFormatGiven && isJsonText(text)))
       throw invalidLine(this, 'begins a JSON array', hint(JSON_ARRAY_HINT))
     if (!this.#isFormatGiven && RECORD_START.test(text))
       throw invalidLine(this, 'is an exported record', hint('add --format jsonl to restore its key, value and headers'))

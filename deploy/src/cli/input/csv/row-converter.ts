@@ -1,7 +1,7 @@
 /** Converts the rows of one CSV input to JSON objects. */
 
 import { spreadsheetText } from '@stratalog/consumer/spreadsheet-text'
-import { pluralize } from '@stratalog/proto'
+import { isDecimal, pluralize } from '@stratalog/proto'
 import { isMissingNumber } from '@stratalog/proto/json-text'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { type PayloadCodec, ValueError } from '@stratalog/registry'
@@ -30,6 +30,8 @@ interface Field extends Column {
 }
 
 const NUMERIC_TYPES: readonly CellType[] = ['number', 'float', 'decimal']
+/** The JSON text of a cell that labels a row of totals. */
+const TOTAL_LABEL = /^"\s*(?:(?:grand |sub-?)?totals?|sum):?\s*"$/i
 const LAYOUT_HINT = 'quote the cells that contain the separator, or check --separator and --header-line'
 
 export class RowConverter {
@@ -59,6 +61,7 @@ export class RowConverter {
   convert(row: CsvRow): string {
     this.#checkLayout(row)
     const values = this.#fields.map((field) => this.#valueOf(field, row))
+    this.#checkNotTotal(row, values)
     const { value: codec } = this.#options.codecs
     if (codec !== null && this.#fields.some((field, index) => values[index] === null && !field.isEmptyTested)) {
       this.#chooseEmptyForms(codec, values)
@@ -86,6 +89,18 @@ export class RowConverter {
     if (this.#cellCountMin > 1 && names.every((name, index) => name === (cells[index]?.trim() ?? ''))) {
       throw this.#invalid(row, 'repeats the header', 'remove the line, or pass each file with its own --file')
     }
+  }
+
+  /** Rejects a row of only a label such as `Total` and numbers, unless the type of the label's column is declared. */
+  #checkNotTotal(row: CsvRow, values: readonly (string | null)[]): void {
+    const index = values.findIndex((value) => value !== null)
+    if (!TOTAL_LABEL.test(values[index] ?? '')) return
+    const { name } = this.#fields[index]!
+    const others = values.slice(index + 1).filter((value) => value !== null)
+    if (others.length === 0 || !others.every(isDecimal)) return
+    if (this.#options.columnType?.some((each) => (each.name ?? name) === name)) return
+    const hint = `remove the line, or add --column-type ${shellQuote(`${name}=string`)} if it is a record`
+    throw this.#invalid(row, 'looks like a row of totals', hint)
   }
 
   /** Returns JSON text, or null for an empty cell. */

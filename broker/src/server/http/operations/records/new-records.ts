@@ -6,7 +6,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName, unitHint } from '@stratalog/proto'
-import { compactJson } from '@stratalog/proto/json-text'
+import { keyJson } from '@stratalog/proto/json-text'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ValueToEncode } from '../../../../service/schemas/records/record-types.ts'
@@ -156,7 +156,7 @@ function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer |
   if (text === undefined || text === 'null') return null
   if (text.startsWith('"')) return Buffer.from(parseJsonString(text, location))
   // The identity of a key must not depend on the layout of the request.
-  return Buffer.from(name === 'key' ? compactJson(text) : text)
+  return Buffer.from(name === 'key' ? keyJson(text) : text)
 }
 
 /** Errors: INVALID_REQUEST. */
