@@ -29,6 +29,8 @@ export interface TopicConfig extends PartitionConfig, QueueConfig, TableConfig {
   /** The value of `flush.messages`. Its effect, like that of `flushMs`, is already reflected in `flushPolicy`. */
   readonly flushMessages: number
   readonly flushMs: number
+  /** Only clients act on it. */
+  readonly keysMoved: 'true' | 'false'
 }
 
 export interface TopicConfigKey {
@@ -45,6 +47,8 @@ export interface TopicConfigKey {
 }
 
 export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
+/** Hidden from Kafka's clients, because their tools would revert it, or copy it to a cluster that rejects it. */
+export const KEYS_MOVED = 'keys.moved'
 
 const MEBIBYTE = 1024 * 1024
 const DAY_MS = 24 * 3600 * 1000
@@ -175,6 +179,13 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'false, because each topic must enable its own index',
       (value) => value === 'false',
     ),
+  },
+  {
+    ...config(KEYS_MOVED, 'keysMoved', BOOLEAN, 'false').describe(
+      'Set when partitions are added. Readers of current values then fail if a key may have lost its newest record (see docs/keys.md).',
+    ),
+    defaultType: restricted(BOOLEAN, 'false', (value) => value === 'false'),
+    feature: 'moved-keys',
   },
   {
     ...config(TABLE_LOCATION, 'tableLocation', LOCATION_TYPE, '').describe(

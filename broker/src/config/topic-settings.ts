@@ -2,7 +2,7 @@
 import type { DescribedSetting, SettingOrigin } from './described-setting.ts'
 import { INTERNAL_SEGMENT_BYTES } from './inert-topic-keys.ts'
 import { describeTopicConfig, ownDefaultOf, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX } from './topic-config.ts'
-import { MIN_INSYNC_REPLICAS } from './topic-config-keys.ts'
+import { KEYS_MOVED, MIN_INSYNC_REPLICAS } from './topic-config-keys.ts'
 
 export interface TopicSettingsInput {
   /** Configs set on the topic itself. */
@@ -22,7 +22,9 @@ export function describeTopicSettings({ configs, brokerSettings, majority }: Top
   const inherited = (key: string): readonly SettingOrigin[] | undefined => defaults.get(TOPIC_DEFAULTS_PREFIX + key)
   const entries = describeTopicConfig(configs, { get: (key) => inherited(key)?.[0]?.value })
   const notes = new Map(entries.map(({ key, note }) => [key, note]))
-  return TOPIC_CONFIG_KEYS.filter(({ key }) => key !== INTERNAL_SEGMENT_BYTES || configs.has(key))
+  return TOPIC_CONFIG_KEYS.filter(
+    ({ key }) => key !== KEYS_MOVED && (key !== INTERNAL_SEGMENT_BYTES || configs.has(key)),
+  )
     .map((entry): DescribedSetting => {
       const { key: name, field, type } = entry
       const topicValue = configs.get(name)

@@ -6,6 +6,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { checkTableSettings } from '@stratalog/proto/table-settings'
 import { cli } from '@stratalog/proto/terminal-text'
+import { allows } from '../config/feature-levels.ts'
 import { hasKeyIndex } from '../config/partition-config.ts'
 import { checkRemoteStorageChange, concernsRemoteStorage } from '../config/remote-storage-rules.ts'
 import { TABLE_LOCATION, tableSettingsOf } from '../config/table-config.ts'
@@ -17,8 +18,10 @@ import {
   TOPIC_DEFAULTS_PREFIX,
   type TopicDefaults,
 } from '../config/topic-config.ts'
+import { KEYS_MOVED } from '../config/topic-config-keys.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { clusterSetting } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { checkTableLocationUnused } from '../metadata/table-topics.ts'
 import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
@@ -128,11 +131,7 @@ export function decideAddPartitions(
   if (partitionCount <= currentCount) {
     return invalidPartitions(name, `topic ${name} has ${currentCount} partitions; ${partitionCount} would not add any`)
   }
-  if (hasKeyIndex(topic.configs)) {
-    const text = `topic ${name} has key.index=true, and more partitions would move its keys`
-    const hint = `Copy it with \`${cli`replay ${name} --into NEW --partitions ${partitionCount}`}\`.`
-    return new StratalogError('INVALID_PARTITIONS', text, { topic: name, hint })
-  }
+  if (hasKeyIndex(topic.configs)) return movedKeysError(name, 'key.index=true', partitionCount)
   const first = topic.partitions[0]!
   const replicationFactor =
     assignments === undefined ? wantedReplicaCountOf(first) : (first.target ?? first.replicas).length
@@ -150,7 +149,17 @@ export function decideAddPartitions(
   const partitions = newPartitions(image, topic, spec, context)
   if (partitions instanceof StratalogError) return partitions
   const { topicId } = topic
-  return accepted([{ type: 'partitions-added', topicId, partitions }], { topicId })
+  const records: MetadataRecord[] = [{ type: 'partitions-added', topicId, partitions }]
+  if (allows(image, 'moved-keys'))
+    records.push({ type: 'topic-config-changed', topicId, set: { [KEYS_MOVED]: 'true' }, unset: [] })
+  return accepted(records, { topicId })
+}
+
+/** @param setting the one that gives each key of the topic a current value. */
+export function movedKeysError(name: string, setting: string, partitionCount: number): StratalogError {
+  const text = `topic ${name} has ${setting}, and more partitions would move its keys`
+  const hint = `Copy it with \`${cli`replay ${name} --into NEW --partitions ${partitionCount}`}\`.`
+  return new StratalogError('INVALID_PARTITIONS', text, { topic: name, hint })
 }
 
 /**

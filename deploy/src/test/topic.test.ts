@@ -38,7 +38,7 @@ test('a topic from its creation to its deletion', async () => {
     '--unset',
     'retention.ms',
   )
-  assert.deepEqual(altered.configs, { 'retention.bytes': '10000000' })
+  assert.deepEqual(altered.configs, { 'keys.moved': 'true', 'retention.bytes': '10000000' })
   const [described] = await json('topic', 'describe', 'life')
   assert.equal(described.name, 'life')
   assert.ok(described.effectiveConfigs.some(({ key }: { key: string }) => key === 'max.message.bytes'))

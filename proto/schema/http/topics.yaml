@@ -102,7 +102,7 @@ paths:
       responses: { "200": { $ref: PartitionList } }
     post:
       operationId: addPartitions
-      summary: Adds partitions. This may change the partition of a key.
+      summary: Adds partitions, which moves keys. A topic that is compacted, or has a key index or an upsert table, is refused.
       x-permissions: alter on the topic
       parameters: [{ $ref: topic }, { $ref: dryRun }]
       requestBody: { $ref: AddPartitionsRequest }

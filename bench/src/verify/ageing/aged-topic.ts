@@ -138,7 +138,12 @@ export class AgedTopic implements AsyncDisposable {
   /** Adds a partition, and checks that the running producer comes to place keys as a new one would. */
   async addPartition(): Promise<void> {
     const added = this.ledgers.push(new PartitionLedger(this.#kind === 'compacted')) - 1
-    await this.#client.admin.addPartitions(TOPIC, added + 1)
+    // Only Kafka's request accepts a compacted topic.
+    const admin = new Kafka({ brokers: this.cluster.bootstrap.split(','), logLevel: logLevel.NOTHING }).admin()
+    await admin
+      .createPartitions({ topicPartitions: [{ topic: TOPIC, count: added + 1 }] })
+      .finally(() => admin.disconnect())
+    await this.#client.metadata.refresh([TOPIC])
     let key = 'key'
     while (partitionForKey(key, added + 1) !== added) key += '+'
     for (let count = 1; (await this.write(key)) !== added; count++) {

@@ -12,6 +12,7 @@ import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
 import { assertNoStoredNames, type SettingsChange, storedSettingName } from '../../config/stored-settings.ts'
 import { TABLE_LOCATION } from '../../config/table-config.ts'
 import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
+import { KEYS_MOVED } from '../../config/topic-config-keys.ts'
 import { describeTopicSettings } from '../../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../../controller/commands.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
@@ -296,7 +297,7 @@ export class ConfigApi {
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
     const keys = checkTopicName(name) === null ? (await lookup.topic(name)).configs.keys() : []
-    const otherSettings = [...keys].filter((currentKey) => values.every(({ key }) => key !== currentKey))
+    const otherSettings = [...keys].filter((own) => own !== KEYS_MOVED && values.every(({ key }) => key !== own))
     const changes = otherSettings.map((key) => ({ key, operation: 'unset', value: null }) as const)
     await this.changeTopicSettings(context, name, [...values, ...changes], validateOnly)
   }

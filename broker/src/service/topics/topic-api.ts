@@ -3,9 +3,16 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import { describeTopicConfig, normalizeTopicConfigs, type TopicConfigEntry } from '../../config/topic-config.ts'
+import { isCompacted } from '../../config/partition-config.ts'
+import {
+  describeTopicConfig,
+  normalizeTopicConfigs,
+  resolveTopicConfig,
+  type TopicConfigEntry,
+} from '../../config/topic-config.ts'
 import { type Assignments, findTopic } from '../../controller/commands.ts'
 import { defaultReplicaCount } from '../../controller/intent.ts'
+import { movedKeysError } from '../../controller/topic-decisions.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
@@ -47,6 +54,8 @@ export interface AddPartitions extends Pick<CreateTopic, 'name' | 'validateOnly'
   readonly partitionCount: number
   /** Replica assignments for the new partitions. */
   readonly assignments?: Assignments
+  /** Whether a compacted topic, or one with an upsert table, is accepted, as in Kafka. Default false. */
+  readonly mayMoveKeys?: boolean
 }
 
 export interface AlterTopicConfig extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
@@ -202,6 +211,7 @@ export class TopicApi {
     const { name, partitionCount, validateOnly, commandId, assignments } = request
     const { controller, access, quotas } = this.#broker
     access.assert(context, 'alter', 'topic', name)
+    if (!request.mayMoveKeys && !isInternalTopic(name)) await this.#assertKeepsKeys(request)
     const newPartitionCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
     const add = (): Promise<TopicImage> =>
       this.#changeAsUser(context, () =>
@@ -432,6 +442,15 @@ export class TopicApi {
   }
 
   /** The partition count in this broker's metadata; 0 for an unknown topic. */
+  /** A key's last record would stay in its old partition, and be current again once the new one has lost its records. */
+  async #assertKeepsKeys({ name, partitionCount }: AddPartitions): Promise<void> {
+    const { configs, partitions } = await this.#broker.lookup.topic(name)
+    if (partitionCount <= partitions.length) return
+    const config = resolveTopicConfig(configs, this.#broker.topicDefaults)
+    if (isCompacted(config)) throw movedKeysError(name, `cleanup.policy=${config.cleanupPolicy}`, partitionCount)
+    if (config.tableMode === 'upsert') throw movedKeysError(name, 'table.mode=upsert', partitionCount)
+  }
+
   #partitionCount(name: string): number {
     return this.#broker.controller().image.topicsByName.get(name)?.partitions.length ?? 0
   }

@@ -226,10 +226,6 @@ export async function addPartitions(
     return await waitForLeaders(admin, await admin.addPartitions(name, options.partitions))
   })
   printDone(`topic ${name} has ${pluralize(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
-  if (!topic.configs['cleanup.policy']?.includes('compact')) return
-  const message = 'a key that moves keeps its last record in its old partition, even if it is deleted in the new one'
-  const hint = 'to delete such a key for later readers and new tables, send its tombstone to both partitions'
-  printWarning({ code: 'KEYS_MOVED', message, hint }, options.output)
 }
 
 /** Shows the range to delete and asks for confirmation. Deletes exactly that range, even if the log has grown since. */

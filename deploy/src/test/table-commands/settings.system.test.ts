@@ -13,9 +13,11 @@ async function warningsOf(command: string): Promise<string> {
   return (await runCommand(command.split(' '), { bootstrap: fixture.broker.bootstrap })).stderr
 }
 
-test('adding partitions to a compacted topic warns that old records stay', async () => {
-  await fixture.run('topic create grown --config cleanup.policy=compact')
-  assert.match(await warningsOf('topic add-partitions grown --partitions 9'), /keeps its last record/)
+test('partitions are not added to a topic whose keys have current values', async () => {
+  for (const [index, setting] of ['cleanup.policy=compact', 'table.mode=upsert'].entries()) {
+    await fixture.run(`topic create keyed-${index} --config ${setting}`)
+    assert.match(await warningsOf(`topic add-partitions keyed-${index} --partitions 9`), /move its keys.*--into NEW/s)
+  }
 })
 
 test('invalid values and combinations are rejected', async () => {

@@ -275,7 +275,10 @@ export class AdminClient {
     await sendChangeOnce(this.#client, AdminService.alterBrokerConfig, request, options)
   }
 
-  /** Raises the number of partitions to `partitionCount`, the new total. Keys may then go to other partitions. */
+  /**
+   * Raises the number of partitions to `partitionCount`, the new total. Keys may then go to other partitions, so it fails
+   * with INVALID_PARTITIONS for a topic that is compacted, or has a key index or an upsert table.
+   */
   async addPartitions(name: string, partitionCount: number, options: CallOptions = {}): Promise<TopicMetadata> {
     const response = await sendChangeOnce(this.#client, AdminService.addPartitions, { name, partitionCount }, options)
     const topic = expectTopic(response.topic)

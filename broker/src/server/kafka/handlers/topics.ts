@@ -160,6 +160,7 @@ async function createPartitions(
       await topics.addPartitions(context, {
         name,
         partitionCount: count,
+        mayMoveKeys: true,
         ...(assignments === null ? {} : { assignments: assignments.map(({ brokerIds }) => brokerIds) }),
         validateOnly,
         commandId: NO_COMMAND_ID,
