@@ -5,6 +5,8 @@ export interface KeyEntry<K, V> {
   readonly key: K
   /** Null for a tombstone. */
   readonly value: V | null
+  /** Set if the key or the value, which is then undefined, could not be deserialized. */
+  readonly error: StratalogError | undefined
   readonly partition: number
   readonly offset: number
   readonly timestamp: number
@@ -15,20 +17,22 @@ export interface KeyEntry<K, V> {
 /** Approximates the memory of an entry besides its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200
 
-/** Equal keys have the same id, whatever the order of their fields. */
+/** Equal keys have the same id, whatever the order of their fields, and with or without those that are null. */
 export function keyIdOf(key: unknown): string {
   if (typeof key === 'string') return `"${key}`
   return JSON.stringify(key, (_name, value: unknown) => {
     if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : `${value}n`
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
     const fields = value instanceof Map ? [...value] : Object.entries(value)
-    return Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)))
+    return Object.fromEntries(fields.filter(([, field]) => field !== null).sort(([a], [b]) => (a < b ? -1 : 1)))
   })
 }
 
 export class KeyMap<K, V> {
   /** By {@link keyIdOf}. */
   readonly entries: Map<string, KeyEntry<K, V>> = new Map()
+  /** Those of the entries, by the same ids. */
+  readonly errors: Map<string, StratalogError> = new Map()
   /** Whether a key has had records in two partitions. */
   hasMovedKeys = false
   readonly #topic: string
@@ -44,19 +48,20 @@ export class KeyMap<K, V> {
   }
 
   /**
-   * Applies the next record of its partition. Between partitions, the later timestamp wins.
+   * Applies the next record of its partition. Between partitions, the later timestamp wins, and then the higher partition.
    * @returns false if the record is outdated. Errors: INVALID_CONFIG beyond `bytesMax`.
    */
   apply(id: string, entry: KeyEntry<K, V>): boolean {
     const previous = this.entries.get(id)
     if (previous !== undefined && previous.partition !== entry.partition) {
       this.hasMovedKeys = true
-      if (previous.timestamp > entry.timestamp) return false
+      if ((previous.timestamp - entry.timestamp || previous.partition - entry.partition) > 0) return false
     }
     if (previous !== undefined) this.#remove(id, previous)
     // While the partitions load at different speeds, an older record of the key may still follow a tombstone.
     if (entry.value === null && !this.#isLoading) return true
     this.entries.set(id, entry)
+    if (entry.error !== undefined) this.errors.set(id, entry.error)
     this.#bytes += entry.bytes + ENTRY_OVERHEAD_BYTES
     if (this.#bytes > this.#bytesMax && this.#isLoading) this.endLoad()
     if (this.#bytes <= this.#bytesMax) return true
@@ -64,6 +69,11 @@ export class KeyMap<K, V> {
     const hint =
       'Raise the option bytesMax of watch, or watch a prefix. While it loads, keys that are deleted later count too.'
     throw new StratalogError('INVALID_CONFIG', text, { topic: this.#topic, hint })
+  }
+
+  /** Whether {@link expire} has seen a partition without its first records. */
+  get lacksFirstRecords(): boolean {
+    return this.#startOffsets.size > 0
   }
 
   /** Stops keeping tombstones. */
@@ -87,6 +97,7 @@ export class KeyMap<K, V> {
 
   #remove(id: string, { bytes }: KeyEntry<K, V>): void {
     this.entries.delete(id)
+    this.errors.delete(id)
     this.#bytes -= bytes + ENTRY_OVERHEAD_BYTES
   }
 }

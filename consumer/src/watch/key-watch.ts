@@ -38,7 +38,7 @@ const RELOAD_ERRORS: ReadonlySet<ErrorName> = new Set(['OFFSET_OUT_OF_RANGE', 'U
 /**
  * Loads the current value of each key of a topic, and resolves when the map is ready. The map then follows the topic.
  * @param clientOrOptions a shared client, or options for a client that the watch owns and closes.
- * Errors: INVALID_CONFIG, UNKNOWN_TOPIC_OR_PARTITION, CANCELLED; those of a consumer.
+ * Errors: INVALID_CONFIG, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, CANCELLED; those of a consumer.
  */
 export async function watch<K = string, V = Buffer>(
   clientOrOptions: Client | ClientOptions,
@@ -98,11 +98,11 @@ export class KeyWatch<K = string, V = Buffer> implements Iterable<[K, V]>, Async
   }
 
   get size(): number {
-    return this.#entries.size
+    return this.#readableEntries.size
   }
 
   get(key: K): V | undefined {
-    return this.#entries.get(keyIdOf(key))?.value ?? undefined
+    return readValue(this.#entries.get(keyIdOf(key))) ?? undefined
   }
 
   has(key: K): boolean {
@@ -110,7 +110,7 @@ export class KeyWatch<K = string, V = Buffer> implements Iterable<[K, V]>, Async
   }
 
   *[Symbol.iterator](): Generator<[K, V], void, undefined> {
-    for (const { key, value } of this.#entries.values()) yield [key, value!]
+    for (const { key, value } of this.#readableEntries.values()) yield [key, value!]
   }
 
   /**
@@ -132,7 +132,7 @@ export class KeyWatch<K = string, V = Buffer> implements Iterable<[K, V]>, Async
         for (const [id, { key }] of unreported) {
           unreported.delete(id)
           const entry = entries.get(id)
-          return { done: false, value: { key, value: entry?.value ?? null, version: entry?.offset ?? 'absent' } }
+          return { done: false, value: { key, value: readValue(entry), version: entry?.offset ?? 'absent' } }
         }
         await this.#changed.wait()
       }
@@ -170,6 +170,13 @@ export class KeyWatch<K = string, V = Buffer> implements Iterable<[K, V]>, Async
   get #entries(): ReadonlyMap<string, KeyEntry<K, V>> {
     this.#ended.signal.throwIfAborted()
     return this.#pass!.map.entries
+  }
+
+  get #readableEntries(): ReadonlyMap<string, KeyEntry<K, V>> {
+    const entries = this.#entries
+    const [error] = this.#pass!.map.errors.values()
+    if (error !== undefined) throw error
+    return entries
   }
 
   async #run(onReady: () => void): Promise<never> {
@@ -263,4 +270,9 @@ export class KeyWatch<K = string, V = Buffer> implements Iterable<[K, V]>, Async
     const message = `the watch of topic ${topic} ${state}: ${messageOf(error)}`
     this.#client.notices.reportOnce(`watch ${topic}`, { code: 'WATCH_INTERRUPTED', message, hint })
   }
+}
+
+function readValue<V>(entry: KeyEntry<unknown, V> | undefined): V | null {
+  if (entry?.error !== undefined) throw entry.error
+  return entry?.value ?? null
 }

@@ -2,6 +2,7 @@
 import { type Client, delay, isStratalogError, StratalogError, throwIfAborted } from '@stratalog/client'
 import { createConsumer } from '../consumer.ts'
 import type { ConsumerRecord } from '../consumer-record.ts'
+import { hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
 import type { Subscription } from '../subscription.ts'
 import { type KeyEntry, KeyMap, keyIdOf } from './key-map.ts'
 import type { WatchSettings } from './watch-options.ts'
@@ -57,6 +58,7 @@ export class LogPass<K, V> {
       await this.#until(() => subscription.lag({ topic, partition }) === 0, signal)
     }
     await this.catchUp(signal)
+    await this.#assertNoOldValues()
     this.map.endLoad()
     this.#isLoaded = true
   }
@@ -95,6 +97,15 @@ export class LogPass<K, V> {
     this.#ended.abort(reason)
   }
 
+  /** A pass that follows the topic sees each record, so only a load needs this. */
+  async #assertNoOldValues(): Promise<void> {
+    const { topic, allowsIncomplete } = this.#settings
+    if (allowsIncomplete || (this.removedTombstones.size === 0 && !this.map.lacksFirstRecords)) return
+    if (!this.map.hasMovedKeys && !(await hasMovedKeys(this.#client, topic, this.signal))) return
+    const hint = "See docs/keys.md#added-partitions, or accept such values with onIncomplete: 'ignore'."
+    throw new StratalogError('INVALID_PARTITIONS', `in topic ${topic}, ${MOVED_KEYS_TEXT}`, { topic, hint })
+  }
+
   #outdate(reason: string): StratalogError {
     const { topic } = this.#settings
     const error = new StratalogError('OFFSET_OUT_OF_RANGE', `topic ${topic} must be read again: ${reason}`, { topic })
@@ -115,47 +126,39 @@ export class LogPass<K, V> {
       this.hasChangedLeader ||= (this.#servingEpochs.get(partition) ?? servingEpoch) !== servingEpoch
       this.#servingEpochs.set(partition, servingEpoch)
       for (const record of batch) this.#apply(record)
-      if (this.map.hasMovedKeys) this.#warnOfMovedKeys()
     }
   }
 
   #apply(record: ConsumerRecord<K, V>): void {
-    const { prefix } = this.#settings
+    const { prefix, allowsIncomplete } = this.#settings
     const { rawKey, rawValue, partition, offset, timestamp } = record
     if (rawKey === null || rawKey.length < prefix.length || prefix.compare(rawKey, 0, prefix.length) !== 0) return
-    const key = this.#decode(() => record.key)
-    if (key === null) return
-    const value = this.#decode(() => record.value)
-    const bytes = rawKey.length + (rawValue?.length ?? 0)
-    const entry: KeyEntry<K, V> = { key, value, partition, offset, timestamp, bytes }
-    const id = keyIdOf(key)
-    const wasPresent = this.map.entries.has(id)
-    if (this.map.apply(id, entry) && (wasPresent || value !== null)) this.onChange?.(id, key, wasPresent)
-  }
-
-  /** Copies a Buffer, which would keep its whole batch in memory. */
-  #decode<T>(read: () => T | null): T | null {
+    let key: K | null | undefined
+    let value: V | null | undefined
+    let error: StratalogError | undefined
     try {
-      const field = read()
-      return Buffer.isBuffer(field) ? (Buffer.from(field) as T) : field
-    } catch (error) {
-      if (!isStratalogError(error, 'SERIALIZATION_FAILED')) throw error
-      this.#client.notices.reportRecurring('a watch treats a key as absent', {
-        code: 'RECORD_FAILED',
-        message: `a watch treats a key as absent: ${error.message}`,
-        hint: 'Write the key again, or pass a keySerde and a valueSerde that can read it.',
-        details: { err: error },
-      })
-      return null
+      key = copyOf(record.key)
+      value = copyOf(record.value)
+    } catch (thrown) {
+      if (!isStratalogError(thrown, 'SERIALIZATION_FAILED')) throw thrown
+      if (allowsIncomplete || rawValue === null) value = null
+      else error = unreadableError(thrown)
     }
+    if (key === null) return
+    const bytes = rawKey.length + (rawValue?.length ?? 0)
+    const entry = { key, value, error, partition, offset, timestamp, bytes } as KeyEntry<K, V>
+    const id = key === undefined ? `#${rawKey.toString('base64')}` : keyIdOf(key)
+    const wasPresent = this.map.entries.has(id)
+    if (this.map.apply(id, entry) && (wasPresent || value !== null)) this.onChange?.(id, entry.key, wasPresent)
   }
+}
 
-  #warnOfMovedKeys(): void {
-    const { topic } = this.#settings
-    this.#client.notices.reportOnce(`watched ${topic}`, {
-      code: 'KEYS_MOVED',
-      message: `keys of topic ${topic} have records in several partitions, so a watch orders them by their timestamps`,
-      hint: 'To delete such a key permanently, send its tombstone to each of these partitions.',
-    })
-  }
+/** A Buffer would keep its whole batch in memory. */
+function copyOf<T>(field: T): T {
+  return Buffer.isBuffer(field) ? (Buffer.from(field) as T) : field
+}
+
+function unreadableError(cause: StratalogError): StratalogError {
+  const hint = "Write or delete the key, pass serializers that can read it, or omit it with onIncomplete: 'ignore'."
+  return new StratalogError(cause.code, cause.message, { hint, cause })
 }

@@ -12,6 +12,11 @@ export interface WatchOptions<K = string, V = Buffer> {
   readonly valueSerde?: Deserialize<V> | undefined
   /** The limit on the stored size of the keys and values, plus 200 bytes per key. Default: 256 MiB. */
   readonly bytesMax?: number | undefined
+  /**
+   * By default the watch fails if moved keys may have old values, and throws instead of omitting a record that it cannot
+   * deserialize. `ignore` accepts both.
+   */
+  readonly onIncomplete?: 'fail' | 'ignore' | undefined
   /** Cancels the load, and later closes the watch. */
   readonly signal?: AbortSignal | undefined
 }
@@ -20,6 +25,7 @@ export interface WatchSettings<K, V> {
   readonly topic: string
   readonly prefix: Buffer
   readonly bytesMax: number
+  readonly allowsIncomplete: boolean
   readonly serdes: ConsumerOptions<K, V>
 }
 
@@ -28,6 +34,7 @@ const OPTIONS: OptionNames<WatchOptions> = {
   keySerde: true,
   valueSerde: true,
   bytesMax: true,
+  onIncomplete: true,
   signal: true,
 }
 const BYTES = { default: 256 * 1024 * 1024, min: 1, max: Number.MAX_SAFE_INTEGER }
@@ -39,10 +46,17 @@ const TEXT_KEYS: Deserialize<string> = { deserialize: (bytes) => UTF8.decode(byt
 export function resolveWatchOptions<K, V>(topic: string, options: WatchOptions<K, V>): WatchSettings<K, V> {
   if (typeof topic !== 'string' || topic === '') throw invalidOption('topic', topic, 'a name')
   checkOptions('watch', options, OPTIONS)
-  const { prefix = '', keySerde = TEXT_KEYS as Deserialize<K>, valueSerde } = options
+  const { prefix = '', keySerde = TEXT_KEYS as Deserialize<K>, valueSerde, onIncomplete = 'fail' } = options
   if (typeof prefix !== 'string' && !ArrayBuffer.isView(prefix)) {
     throw invalidOption('prefix', prefix, 'a string or a Uint8Array')
   }
+  if (!['fail', 'ignore'].includes(onIncomplete)) throw invalidOption('onIncomplete', onIncomplete, 'fail or ignore')
   const bytesMax = checkedInteger('bytesMax', options.bytesMax, BYTES)
-  return { topic, prefix: Buffer.from(prefix), bytesMax, serdes: { keySerde, valueSerde } }
+  return {
+    topic,
+    prefix: Buffer.from(prefix),
+    bytesMax,
+    allowsIncomplete: onIncomplete === 'ignore',
+    serdes: { keySerde, valueSerde },
+  }
 }

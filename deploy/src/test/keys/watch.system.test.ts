@@ -7,6 +7,7 @@ import { createProducer, type Transaction } from '@stratalog/producer'
 import { withResolvers } from '@stratalog/proto'
 import { collect, eventually, scaled, testRandom, until } from '@stratalog/test-support'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { createPartitions } from '../kafka-partitions.ts'
 
 const COMPACTED = {
   'cleanup.policy': 'compact,delete',
@@ -146,16 +147,25 @@ suite('watch', { concurrency: true }, () => {
     }
   })
 
-  test('follows new partitions, and skips a value that it cannot read', async () => {
+  test('follows new partitions, and omits a value that it cannot read only on request', async () => {
     await using site = await start()
     await site.put('{"a":1,"b":2}', '1')
-    await using keys = await watch(site.reader, 't', { keySerde: jsonSerde<object>(), valueSerde: jsonSerde<number>() })
-    assert.equal(keys.get({ b: 2, a: 1 }), 1)
+    const serdes = { keySerde: jsonSerde<object>(), valueSerde: jsonSerde<number>() }
+    await using keys = await watch(site.reader, 't', serdes)
+    assert.equal(keys.get({ b: 2, c: null, a: 1 }), 1)
     await site.put('{"a":1,"b":2}', 'no JSON')
-    await site.client.admin.addPartitions('t', 2)
+    await createPartitions(site.bootstrap, 't', 2)
     await site.producer.send({ topic: 't', partition: 1, key: '[]', value: '2' })
     await keys.catchUp()
-    assert.deepEqual([[...keys], site.codes[0]], [[[[], 2]], 'RECORD_FAILED'])
+    assert.equal(keys.get([]), 2)
+    for (const read of [() => keys.get({ a: 1, b: 2 }), () => [...keys], () => keys.size])
+      assert.throws(read, { code: 'SERIALIZATION_FAILED' })
+    await using lenient = await watch(site.reader, 't', { ...serdes, onIncomplete: 'ignore' })
+    assert.deepEqual([...lenient], [[[], 2]])
+    for (const value of ['1', null]) await site.producer.send({ topic: 't', partition: 0, key: 'no JSON', value })
+    await site.producer.send({ topic: 't', partition: 0, key: '{"a":1,"b":2}', value: null })
+    await keys.catchUp()
+    assert.deepEqual([...keys], [[[], 2]])
   })
 
   test('catches up with records that follow an open transaction', async () => {
