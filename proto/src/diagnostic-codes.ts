@@ -137,13 +137,9 @@ export type BackupWarningCode =
 /** Warnings of exports, tables and SQL; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type DataWarningCode =
   | 'COLUMN_CHANGED'
-  | 'ENVELOPE_UNKNOWN'
   | 'FIELD_NOT_FOUND'
   | 'FIELD_WITHOUT_COLUMN'
-  | 'KEYS_COLLIDE'
   | 'KEYS_IN_SEVERAL_PARTITIONS'
-  | 'KEYS_MISSING'
-  | 'KEY_FIELDS_CHANGED'
   | 'NO_TABLES'
   | 'NO_TABLE_WRITER'
   | 'OFFSETS_REUSED'
@@ -151,7 +147,6 @@ export type DataWarningCode =
   | 'RECORDS_NOT_DECODED'
   | 'RECORDS_REJECTED'
   | 'RECORDS_SKIPPED'
-  | 'RECORDS_WITHOUT_KEY'
   | 'ROWS_NOT_PARTITIONED'
   | 'SCHEMA_NOT_FOUND'
   | 'TABLE_DIVERGED'
@@ -162,7 +157,6 @@ export type DataWarningCode =
   | 'VALUES_DO_NOT_FIT'
   | 'VALUES_IN_REST'
   | 'VALUES_UNAVAILABLE'
-  | 'VALUES_UNCERTAIN'
 
 /** Other warnings of the CLI; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type CommandWarningCode =

@@ -1,11 +1,13 @@
 /** `@stratalog/consumer/tables`: converts topics to Iceberg tables, and to the same columns for SQL queries. */
+
+export { hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
 export { omissionError, settledBounds } from '../replay/omissions.ts'
 export { planSelectedRanges } from '../replay/plan.ts'
 export { quoteIfNeeded } from '../replay/sinks/csv-encoder.ts'
 export type { Omission } from '../replay/source.ts'
 export { upsertColumns } from './columns/changes.ts'
 export { withDeclaredFields } from './columns/evolve-columns.ts'
-export { collidingKeyTypes, KEY_SYNTAX } from './columns/key-identity.ts'
+export { hasKeyVersions, KEY_SYNTAX, keyTypeConflict } from './columns/key-identity.ts'
 export { isOutdated, withChangeCompleted } from './columns/revisions.ts'
 export {
   BUILT_IN_COLUMNS,

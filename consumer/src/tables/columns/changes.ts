@@ -32,7 +32,10 @@ export interface Changes {
   readonly commitTimes: ReadonlyMap<number, number>
   /** The field names in the keys of the first change event, and of the last one in each partition. */
   readonly keyFields: readonly string[]
-  /** Of the keys that have a schema: each is their sorted field names, a space, and the name of their record type. */
+  /**
+   * Of the keys that have a schema: each is their sorted field names, a space, and the name of their record type. `!`
+   * follows a field that is not null by default.
+   */
   readonly keyTypes: readonly string[]
   readonly truncations: readonly Truncation[]
   /** For each change event that names another source table than the one before it, that table. */
@@ -72,7 +75,11 @@ export class ChangeCollector {
   addKeyType(key: DecodedPart): void {
     const { type } = key
     if (type.kind !== 'struct' || this.#keyTypes.has(type) || this.#keyTypes.size >= SCHEMA_COUNT_MAX) return
-    this.#keyTypes.set(type, `${type.fields.map(({ name }) => name).sort()} ${typeNameOf(key) ?? ''}`)
+    const isProtobuf = key.registered?.schema.schemaType === 'PROTOBUF'
+    const fields = type.fields.map(({ name, isFilled, defaultValue }) =>
+      isFilled || (isProtobuf && (defaultValue?.() ?? null) !== null) ? `${name}!` : name,
+    )
+    this.#keyTypes.set(type, `${fields.sort()} ${typeNameOf(key) ?? ''}`)
   }
 
   /** Returns whether the row is to be written. */

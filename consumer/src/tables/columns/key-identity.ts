@@ -1,12 +1,16 @@
 /**
- * Keys that are flat JSON objects are equal whatever their field order, decimal scale and time precision. Only the text of
- * `_key` is used, because stored rows do not have the key's schema.
+ * Keys that are JSON objects are equal with and without their null fields, and flat ones also whatever their field order,
+ * decimal scale and time precision. Only the text of `_key` is used, because stored rows do not have the key's schema.
  */
 const STRING = String.raw`"(?:[^"\\]|\\["\\/a-z])*"`
 const MEMBER = String.raw`${STRING}:(?:${STRING}|[\w.+-]+)`
 
 /** Queries apply the same rules in DuckDB, so the patterns must also be valid in RE2. */
-export const KEY_SYNTAX: Readonly<Record<'object' | 'member' | 'trailingZeros', string> & { bytesMax: number }> = {
+export const KEY_SYNTAX: Readonly<
+  Record<'nulls' | 'object' | 'member' | 'trailingZeros', string> & { bytesMax: number }
+> = {
+  /** Its group is a string that stays. */
+  nulls: `,${STRING}:null|${STRING}:null,?|(${STRING})`,
   object: String.raw`^\{${MEMBER}(?:,${MEMBER})*\}$`,
   member: MEMBER,
   /** Its three groups are the member without the zeros. */
@@ -14,18 +18,21 @@ export const KEY_SYNTAX: Readonly<Record<'object' | 'member' | 'trailingZeros', 
   bytesMax: 4096,
 }
 
+const NULLS = new RegExp(KEY_SYNTAX.nulls, 'g')
 const OBJECT = new RegExp(KEY_SYNTAX.object)
 const MEMBERS = new RegExp(MEMBER, 'g')
 const TRAILING_ZEROS = new RegExp(KEY_SYNTAX.trailingZeros)
+const NULL = Buffer.from(':null')
 const [OPEN_BRACE, COMMA, PERIOD] = Buffer.from('{,.')
 
 /** Returns the same bytes for equal keys. */
 export function keyIdentity(key: Buffer | string): Buffer {
   const bytes = typeof key === 'string' ? Buffer.from(key) : key
   if (bytes[0] !== OPEN_BRACE || bytes.length > KEY_SYNTAX.bytesMax) return bytes
-  if (!bytes.includes(COMMA!) && !bytes.includes(PERIOD!)) return bytes
-  const text = key.toString()
-  if (!OBJECT.test(text)) return bytes
+  if (!bytes.includes(COMMA!) && !bytes.includes(PERIOD!) && !bytes.includes(NULL)) return bytes
+  const given = key.toString()
+  const text = given.includes(':null') ? given.replace(NULLS, '$1') : given
+  if (!OBJECT.test(text)) return text === given ? bytes : Buffer.from(text)
   const members = text.match(MEMBERS)!.map((member) => member.replace(TRAILING_ZEROS, '$1$2$3'))
   return Buffer.from(`{${members.sort().join()}}`)
 }
@@ -40,17 +47,49 @@ export function keyFieldsOf(key: Buffer | string): string | null {
   }
 }
 
-/**
- * Returns the names of two record types whose keys can have the same `_key`, and of which at least one is new; null if
- * there are none. See `Changes.keyTypes`.
- */
-export function collidingKeyTypes(known: readonly string[], added: readonly string[]): string | null {
-  const names = new Map<string, string>()
-  for (const type of new Set([...known, ...added])) {
-    const [fields, name] = [type.slice(0, type.lastIndexOf(' ')), type.slice(type.lastIndexOf(' ') + 1)]
-    if (name === '') continue
-    if (names.has(fields) && !known.includes(type)) return `${names.get(fields)} and ${name}`
-    names.set(fields, name)
+/** Returns why keys of these types may be confused or kept apart wrongly; null if no new one has such a conflict. */
+export function keyTypeConflict(known: readonly string[], added: readonly string[]): string | null {
+  const types = [...new Set([...known, ...added])].map(parseKeyType).filter(({ name }) => name !== '')
+  const knownIds = new Set(known.map((text) => parseKeyType(text).id))
+  for (const [index, type] of types.entries()) {
+    for (const other of knownIds.has(type.id) ? [] : types.slice(0, index)) {
+      const mayMatch = hasFields(other, type.filled) && hasFields(type, other.filled)
+      if (other.name === type.name && !mayMatch)
+        return `the fields of the key ${type.name} have changed, so rows with an earlier key are no longer updated or deleted`
+      if (other.name !== type.name && mayMatch && (hasFields(other, type.fields) || hasFields(type, other.fields)))
+        return `keys of the record types ${other.name} and ${type.name} have the same fields, so their rows replace each other`
+    }
   }
   return null
+}
+
+/** Whether a key's type has had other fields. Compaction compares bytes, so a tombstone has then left earlier records. */
+export function hasKeyVersions(keyTypes: readonly string[]): boolean {
+  const names = new Map(keyTypes.map(parseKeyType).map(({ id, name }) => [id, name]))
+  return new Set(names.values()).size < names.size
+}
+
+interface KeyType {
+  readonly id: string
+  readonly name: string
+  readonly fields: readonly string[]
+  readonly filled: readonly string[]
+}
+
+/** See `Changes.keyTypes`. */
+function parseKeyType(text: string): KeyType {
+  const nameStart = text.lastIndexOf(' ') + 1
+  const marked = text.slice(0, nameStart - 1).split(',')
+  const fields = marked.map((field) => field.replace(/!$/, ''))
+  const name = text.slice(nameStart)
+  return {
+    id: `${fields.toSorted()} ${name}`,
+    name,
+    fields,
+    filled: fields.filter((field, index) => field !== marked[index]),
+  }
+}
+
+function hasFields({ fields }: KeyType, names: readonly string[]): boolean {
+  return names.every((name) => fields.includes(name))
 }

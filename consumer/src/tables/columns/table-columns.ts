@@ -30,6 +30,8 @@ export interface FieldNote {
   readonly rewriteBelow?: number | undefined
   /** Only for {@link TABLE_NOTE_ID}: the Avro and Protobuf schemas that the columns were merged from. */
   readonly schemaIds?: readonly number[] | undefined
+  /** Only for {@link TABLE_NOTE_ID}: ids with which keys began while no schema had them. Such keys are never decoded. */
+  readonly unknownKeyIds?: readonly number[] | undefined
   /** Only for {@link TABLE_NOTE_ID}: how new files are partitioned, as in `table.partition.by`. Default: by day. */
   readonly partitionBy?: string | undefined
 }
@@ -101,6 +103,15 @@ export function columnsOfTable(metadata: TableMetadata): TableColumns {
 
 export function schemaIdsOf({ notes }: TableColumns): readonly number[] {
   return notes[TABLE_NOTE_ID]?.schemaIds ?? []
+}
+
+/** Keeps the lowest ids, which a registry assigns first. */
+export function withUnknownKeyIds(columns: TableColumns, ids: readonly number[]): TableColumns {
+  if (ids.length === 0) return columns
+  const note = columns.notes[TABLE_NOTE_ID]
+  const all = [...new Set([...(note?.unknownKeyIds ?? []), ...ids])].sort((a, b) => a - b)
+  const unknownKeyIds = all.slice(0, SCHEMA_COUNT_MAX)
+  return { ...columns, notes: { ...columns.notes, [TABLE_NOTE_ID]: { ...note, unknownKeyIds } } }
 }
 
 export function isSameColumns(first: TableColumns, second: TableColumns): boolean {

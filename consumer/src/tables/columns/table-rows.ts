@@ -17,6 +17,7 @@ import {
   POSITION_FIELD,
   REST_INDEX,
   SOURCE_FIELD,
+  TABLE_NOTE_ID,
   type TableColumns,
   UNAVAILABLE_FIELD,
 } from './table-columns.ts'
@@ -25,6 +26,7 @@ import { ValueObserver } from './value-observer.ts'
 export const TIMESTAMP_INDEX = 2
 const OPEN_BRACE = 0x7b
 const SPACE = 0x20
+const NO_HEADERS: LogRecord['headers'] = []
 
 export class TableRows {
   /** The columns of a row, in the order of its cells. */
@@ -33,6 +35,8 @@ export class TableRows {
   /** See the fields of these names in `Checkpoint`. */
   readonly counts = { rejectedCount: 0, misfitCount: 0 }
   readonly changes: ChangeCollector = new ChangeCollector()
+  /** Those that the columns do not have yet. See the field of this name in `FieldNote`. */
+  readonly unknownKeyIds: Set<number> = new Set()
   readonly #eventIndexes: Readonly<Record<'position' | 'unavailable' | 'source', number>>
   /** The change event that is being shaped. */
   #event: ChangeEvent | null = null
@@ -58,12 +62,20 @@ export class TableRows {
       unavailable: indexOf(UNAVAILABLE_FIELD),
       source: indexOf(SOURCE_FIELD),
     }
+    const binaryIds = new Set<unknown>(tableColumns.notes[TABLE_NOTE_ID]?.unknownKeyIds)
     this.#decoder = {
       decode: (record, part, withEnvelope, bytes) => {
-        const event = part === 'value' ? this.#event : null
-        const decoded = event !== null ? event.decoded : decoder.decode(record, part, withEnvelope, bytes)
-        if (part === 'value') this.#decoded = decoded
-        else if (isDecoded(decoded)) this.changes.addKeyType(decoded)
+        if (part === 'value') {
+          this.#decoded = this.#event !== null ? this.#event.decoded : decoder.decode(record, part, withEnvelope, bytes)
+          return this.#decoded
+        }
+        const id = schemaKeyOf(record.key, NO_HEADERS, part)
+        if (binaryIds.has(id)) return null
+        const decoded = decoder.decode(record, part, withEnvelope, bytes)
+        if (isDecoded(decoded)) this.changes.addKeyType(decoded)
+        // Debezium has no binary keys, so their schema has yet to be imported.
+        else if (decoded === null && typeof id === 'number' && this.#eventIndexes.position < 0)
+          this.unknownKeyIds.add(id)
         return decoded
       },
     }

@@ -58,6 +58,8 @@ export interface EncodedFiles {
   readonly trails: readonly SplitTrail[]
   /** Of each task, in order. Only upserts have any. */
   readonly changes?: readonly Changes[]
+  /** See the field of this name in `TableRows`. */
+  readonly unknownKeyIds?: readonly number[]
 }
 
 export interface SplitTrail {
@@ -146,6 +148,7 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
         compacted: [...compacted.values()],
         trails,
         changes: [rows.changes.finish()],
+        unknownKeyIds: [...rows.unknownKeyIds],
       }
   }
 }

@@ -3,7 +3,13 @@
 import { invariant, mapConcurrently } from '@stratalog/proto'
 import type { ReplaySplit } from '../../replay/manifest.ts'
 import { evolveColumns } from '../columns/evolve-columns.ts'
-import { isSameColumns, lacksFieldColumns, schemaIdsOf, type TableColumns } from '../columns/table-columns.ts'
+import {
+  isSameColumns,
+  lacksFieldColumns,
+  schemaIdsOf,
+  type TableColumns,
+  withUnknownKeyIds,
+} from '../columns/table-columns.ts'
 import { partitionFieldsOf } from '../partitions/partition-fields.ts'
 import type { EncodedFiles, EncodeRequest, EncodeResult } from './encode-splits.ts'
 
@@ -56,7 +62,10 @@ export async function encodeTopic(
   }
   const all = [...finished].sort(([a], [b]) => a - b).map(([, result]) => result)
   return {
-    columns,
+    columns: withUnknownKeyIds(
+      columns,
+      all.flatMap(({ unknownKeyIds }) => unknownKeyIds ?? []),
+    ),
     files: all.flatMap(({ files }) => files),
     rejectedCount: all.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0),
     misfitCount: all.reduce((sum, { misfitCount }) => sum + misfitCount, 0),

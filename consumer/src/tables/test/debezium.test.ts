@@ -163,7 +163,6 @@ test('renamed fields are reported, in a key and with an unchanged value', async 
     [
       { type: 'unavailable', topic: 't', rowCount: 1 },
       { type: 'diverged', topic: 't', reason: 'in the source table, the column a was dropped or renamed' },
-      { type: 'key-changed', topic: 't', keyFields: ['id', 'doc'] },
     ],
   )
 })

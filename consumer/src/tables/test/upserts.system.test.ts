@@ -86,7 +86,7 @@ test('aborted records change nothing, and those of an adopted topic replace rows
   assert.deepEqual(await written('adopted'), ['a=1', 'c=2'])
 })
 
-test('an unchanged value that follows a lost update is reported', async () => {
+test('an unchanged value that follows a lost update makes the table diverge', async () => {
   await createTopic('lost', { 'table.envelope': 'debezium' })
   await send('lost', { a: { op: 'c', after: { n: 'first' } } })
   await written('lost')
@@ -94,8 +94,5 @@ test('an unchanged value that follows a lost update is reported', async () => {
   await client.admin.deleteRecords({ topic: 'lost', partition: 0, beforeOffset: null })
   await send('lost', { a: { op: 'u', after: { n: '__debezium_unavailable_value' } } })
   assert.deepEqual(await written('lost'), ['a=first'])
-  assert.deepEqual(
-    events.filter(({ type }) => type === 'uncertain'),
-    [{ type: 'uncertain', topic: 'lost', rowCount: 1 }],
-  )
+  assert.ok(events.some((event) => event.type === 'diverged' && event.topic === 'lost'))
 })

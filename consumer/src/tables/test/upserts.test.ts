@@ -74,8 +74,39 @@ test('keys are compared by their decoded value, and records without one are reje
   await topic.commit(put(second({ id: 1 }), 2), put(undecodable, 3), { key: 'bad', value: '{' })
   assert.deepEqual(await topic.values(), [{ n: 2n }, { n: 3n }, { _rest: '"{"' }])
   assert.equal((await topic.checkpoint()).rejectedCount, 3)
-  assert.deepEqual(topic.events[0], { type: 'keyless', topic: 't', recordCount: 2 })
+  assert.deepEqual(topic.events[1], { type: 'diverged', topic: 't', reason: 'records without a key have no row' })
 })
+
+test('a key that gains an optional field stays the same row, and one that gains a value makes the table diverge', async () => {
+  const topic = upsertTopic()
+  const part = avroRecord('Part', { id: 'int' })
+  const optional = ['null', 'string']
+  const first = await topic.schemas.add('AVRO', avroRecord('Key', { part }))
+  const wider = { zone: optional, part: avroRecord('Part', { id: 'int', tenant: optional }) }
+  const second = await topic.schemas.add('AVRO', avroRecord('Key', wider))
+  const third = await topic.schemas.add('AVRO', avroRecord('Key', { part, region: 'string' }))
+  const reasons = (): string[] => topic.events.flatMap((event) => (event.type === 'diverged' ? event.reason : []))
+  await topic.commit(put(first({ part: { id: 1 } }), 1), put(first({ part: { id: 2 } }), 2))
+  await topic.commit(
+    ...[10, null].map((n, index) => put(second({ zone: null, part: { id: index + 1, tenant: null } }), n)),
+  )
+  assert.deepEqual([await topic.values(), reasons()], [[{ n: 10n }], []])
+  await topic.commit(put(third({ part: { id: 1 }, region: '' }), null))
+  assert.match(reasons()[0]!, /fields of the key Key have changed/)
+})
+
+for (const mode of ['append', 'upsert'] as const) {
+  test(`a binary key of an ${mode} table outlives the registration of the schema id that it resembles`, async () => {
+    const topic = upsertTopic()
+    topic.settings = { ...topic.settings, mode }
+    const key = Buffer.from('0000000001818001', 'hex')
+    await topic.commit(put(key, 1))
+    await topic.schemas.add('AVRO', avroRecord('Key', { id: 'int' }))
+    await topic.commit(put(key, 2))
+    const rows = (mode === 'append' ? [1, 2] : [2]).map((n) => `data:application/octet-stream;base64,AAAAAAGBgAE==${n}`)
+    assert.deepEqual(await stateOf(topic), rows)
+  })
+}
 
 test('a key that has moved to an added partition has its latest row, in rounds of any size', async () => {
   for (const taskBytes of [1, 3, 100]) {

@@ -60,11 +60,11 @@ export class Resolution {
     return this.#entriesOf(this.#tombstones)
   }
 
-  /** Counts the rows that get values from what earlier rounds have stored in these partitions. */
-  countFilledFrom(partitions: ReadonlySet<number>): number {
-    const isCounted = ({ file }: RowReference): boolean =>
+  /** Whether rows get values from what earlier rounds have stored in these partitions. */
+  isFilledFrom(partitions: ReadonlySet<number>): boolean {
+    const isStored = ({ file }: RowReference): boolean =>
       file < this.#view.files.length && partitions.has(partitionOf(this.files[file]!))
-    return this.fills.filter(({ sources }) => sources.some(isCounted)).length
+    return this.fills.some(({ sources }) => sources.some(isStored))
   }
 
   async resolve(map: KeyMap): Promise<void> {

@@ -7,7 +7,7 @@
 import { pluralize, type TableDivergence, type TableGap } from '@stratalog/proto'
 import type { Changes } from '../columns/changes.ts'
 import { ENTRY_LENGTH, OFFSET, PARTITION, type Place, TIMESTAMP } from '../columns/key-entries.ts'
-import { collidingKeyTypes } from '../columns/key-identity.ts'
+import { keyTypeConflict } from '../columns/key-identity.ts'
 import type { SnapshotPart } from '../columns/source-events.ts'
 import { lacksKey, type SourceTime, shapeConflict } from '../columns/source-shapes.ts'
 import { SCHEMA_COUNT_MAX } from '../columns/table-columns.ts'
@@ -46,9 +46,12 @@ export interface Snapshot extends Pick<SnapshotPart, 'time' | 'startMs' | 'endMs
   readonly check?: { readonly olderCount: number; readonly atMs: number } | undefined
 }
 
-/** `start` stands for the records that were deleted before the table was created. */
+/**
+ * `start` stands for the records that were deleted before the table was created, and `compacted` for unread tombstones of
+ * a topic whose keys have moved or changed their schema.
+ */
 export interface Loss extends Pick<TableGap, 'partition' | 'startOffset' | 'endOffset'> {
-  readonly cause: 'deleted' | 'truncated' | 'start'
+  readonly cause: TableGap['cause'] | 'start'
 }
 
 export const NO_SOURCES: SourceState = {
@@ -64,6 +67,7 @@ const TABLE_COUNT_MAX = 10_000
 const LOSS_TEXTS: Readonly<Record<Loss['cause'], string>> = {
   start: 'were deleted before the table was created, so it may lack keys',
   deleted: 'were deleted before they were read, so their keys may be missing or outdated',
+  compacted: 'have lost tombstones, so deleted keys may have rows from another partition or key schema',
   truncated: 'were lost by the log, so the table may have changes that the log lacks, or miss some',
 }
 
@@ -116,11 +120,13 @@ export function withLosses(state: SourceState, losses: readonly Loss[], nowMs: n
 
 /** For records without an envelope. */
 export function withKeyTypes(state: SourceState, added: readonly string[], nowMs: number): SourceState {
-  const names = collidingKeyTypes(state.keyTypes, added)
   const keyTypes = [...new Set([...state.keyTypes, ...added])].slice(-SCHEMA_COUNT_MAX)
-  if (names === null) return { ...state, keyTypes }
-  const reason = `keys of the record types ${names} have the same fields, so their rows replace each other`
-  return { ...state, keyTypes, divergence: state.divergence ?? { reason, foundAtMs: nowMs } }
+  return withDivergence({ ...state, keyTypes }, keyTypeConflict(state.keyTypes, added), nowMs)
+}
+
+/** Keeps an earlier divergence. @param reason null for none. */
+export function withDivergence(state: SourceState, reason: string | null, foundAtMs: number): SourceState {
+  return reason === null ? state : { ...state, divergence: state.divergence ?? { reason, foundAtMs } }
 }
 
 /** Follows the snapshots, shapes and truncations of change events. */

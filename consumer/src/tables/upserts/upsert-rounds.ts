@@ -9,6 +9,7 @@ import type { OffsetRange } from '../../replay/gap.ts'
 import { type ReplaySplit, splitId } from '../../replay/manifest.ts'
 import { type Changes, joinChanges } from '../columns/changes.ts'
 import { OFFSET, ROW, TIMESTAMP } from '../columns/key-entries.ts'
+import { hasKeyVersions } from '../columns/key-identity.ts'
 import { POSITION_FIELD, type TableColumns } from '../columns/table-columns.ts'
 import type { EncodeRequest, EncodeResult } from '../files/encode-splits.ts'
 import { type EncodedTopic, type EncodeTopicRequest, encodeTopic } from '../files/encode-topic.ts'
@@ -21,6 +22,7 @@ import {
   type Loss,
   type SourceState,
   uncheckedSnapshots,
+  withDivergence,
   withEvents,
   withKeyTypes,
   withLosses,
@@ -109,6 +111,8 @@ export interface UpsertRound {
   readonly gaps?: readonly Pick<TableGap, 'cause' | 'partition'>[]
   /** Whether all partitions are available, and the round reads them to their ends. */
   readonly isCaughtUp: boolean
+  /** Called only if the round has missed tombstones. */
+  readonly hasMovedKeys?: (() => Promise<boolean>) | undefined
   /** Whether the next round follows at once. */
   readonly isBehind: boolean
   /** The whole log of each partition that is available. */
@@ -122,8 +126,6 @@ export interface AppliedRound {
   readonly heldAt: ReadonlyMap<number, number>
   /** The number of new rows that lack a value for a placeholder. */
   readonly unresolvedCount: number
-  /** See the events `uncertain` and `keyless`. */
-  readonly uncertainCount: number
   readonly keylessCount: number
 }
 
@@ -178,10 +180,20 @@ export class UpsertRounds {
     return { ...view, files }
   }
 
-  #followSources(base: SourceState, round: UpsertRound, encoded: EncodedTopic, changes: Changes): SourceState {
+  async #followSources(
+    base: SourceState,
+    round: UpsertRound,
+    encoded: EncodedTopic,
+    changes: Changes,
+  ): Promise<SourceState> {
     const nowMs = this.#parts.nowMs()
     const deleted = encoded.deleted.map((gap): Loss => ({ ...gap, cause: 'deleted' }))
-    const sources = withLosses(base, [...(round.losses ?? []), ...deleted], nowMs, changes)
+    // A rebuild does not remove a row whose record is still in the log, in another partition or with an earlier schema.
+    const hasOldRecords = async (): Promise<boolean | undefined> =>
+      hasKeyVersions([...base.keyTypes, ...changes.keyTypes]) || (await round.hasMovedKeys?.())
+    const missed = encoded.compacted.length > 0 && (await hasOldRecords()) ? encoded.compacted : []
+    const compacted = missed.map((gap): Loss => ({ ...gap, cause: 'compacted' }))
+    const sources = withLosses(base, [...(round.losses ?? []), ...deleted, ...compacted], nowMs, changes)
     return round.request.upsert === 'debezium'
       ? withEvents(sources, changes, nowMs)
       : withKeyTypes(sources, changes.keyTypes, nowMs)
@@ -199,9 +211,9 @@ export class UpsertRounds {
       return preceded('') || (table !== null && preceded(table))
     }
     const truncated = await this.without(view, columns, isTruncated, baseVersion)
-    if (!hasUnknownRows || view.sources.divergence !== null) return truncated
+    if (!hasUnknownRows) return truncated
     const reason = `${[...added.keys()][0]} was truncated, but rows of an earlier release do not name their source table`
-    return { ...truncated, sources: { ...view.sources, divergence: { reason, foundAtMs: this.#parts.nowMs() } } }
+    return { ...truncated, sources: withDivergence(view.sources, reason, this.#parts.nowMs()) }
   }
 
   /** Counts the rows that each new snapshot lacks. */
@@ -223,7 +235,7 @@ export class UpsertRounds {
     const { encoded, heldAt } = await this.#encode(round)
     const changes = joinChanges(encoded.changes)
     const keyFields = [...new Set([...base.keyFields, ...changes.keyFields])].slice(-KEY_FIELD_LIST_COUNT_MAX)
-    const followed = { ...base, keyFields, sources: this.#followSources(base.sources, round, encoded, changes) }
+    const followed = { ...base, keyFields, sources: await this.#followSources(base.sources, round, encoded, changes) }
     await this.rowsOf(followed, encoded.columns)
     const truncated = await this.#truncate(base, followed, encoded.columns, baseVersion)
     const added = encoded.files.map((file) => newFile(this.#parts.url, file))
@@ -251,21 +263,21 @@ export class UpsertRounds {
     const isComplete = unfinished.length === 0 && heldAt.size === 0
     const tombstones = isComplete ? [] : await this.#keep(base.tombstones, resolution.tombstones, baseVersion)
     const countMax = Math.max(base.tombstones.length, TOMBSTONE_FILE_COUNT_MAX[isBehind ? 'behind' : 'current'])
+    const reason = doubtOf(round, changes, resolution)
     const view = {
       ...truncated,
+      sources: withDivergence(truncated.sources, reason, this.#parts.nowMs()),
       files,
       dangling: [],
       tombstones: tombstones.slice(-countMax),
       unverified: [...unverified],
       skippedDeletes: resolution.skippedDeletes,
     }
-    const incomplete = [...changes.incomplete, ...(round.losses ?? []).map(({ partition }) => partition)]
     return {
       view: round.isCaughtUp && heldAt.size === 0 ? await this.#checkSnapshots(view, encoded.columns, round) : view,
       encoded,
       heldAt,
       unresolvedCount: resolution.unresolvedCount + filled.unresolvedCount,
-      uncertainCount: resolution.countFilledFrom(new Set(incomplete)),
       keylessCount: changes.keylessCount,
     }
   }
@@ -385,6 +397,13 @@ export class UpsertRounds {
     await this.keys.addDeletes(file, deleteFile, rows)
     return [{ ...file, deletes: [...file.deletes.filter((each) => !absorbed.includes(each)), deleteFile] }]
   }
+}
+
+/** Returns why the round's rows may be wrong or incomplete; null if they are right. */
+function doubtOf({ losses = [] }: UpsertRound, changes: Changes, resolution: Resolution): string | null {
+  if (resolution.isFilledFrom(new Set([...changes.incomplete, ...losses.map(({ partition }) => partition)])))
+    return 'unchanged large values were taken from earlier rows, but the log has lost records that may have changed them'
+  return changes.keylessCount > 0 ? 'records without a key have no row' : null
 }
 
 function tasksUntil({ tasks }: EncodeTopicRequest, endOffsets: ReadonlyMap<number, number>): ReplaySplit[][] {

@@ -12,6 +12,7 @@ import {
 } from '@stratalog/iceberg'
 import type { TableContext } from '@stratalog/iceberg/write'
 import { asStratalogError, StratalogError, type TableDivergence, type TableInfo } from '@stratalog/proto'
+import { hasMovedKeys } from '../../moved-keys.ts'
 import { columnsOfTable } from '../columns/table-columns.ts'
 import { DiskKeyCache } from '../files/key-cache.ts'
 import { type RunRowTask, runRowTask } from '../files/row-tasks.ts'
@@ -55,8 +56,8 @@ const SNAPSHOT_HINT =
   'Take a new snapshot with Debezium, wait until it has ended, and try again (docs/current-state-tables.md). An incremental snapshot does not mark its end.'
 
 /**
- * Errors: INVALID_REQUEST for an append table, or without a complete snapshot; TABLE_NOT_FOUND; OUTPUT_IN_USE; those of
- * a writer.
+ * Errors: INVALID_REQUEST for an append table, or without a complete snapshot; INVALID_PARTITIONS; TABLE_NOT_FOUND;
+ * OUTPUT_IN_USE; those of a writer.
  */
 export async function resyncTable(client: Client, topic: string, options: ResyncOptions): Promise<ResyncResult> {
   const { accepts, confirm, ...writerOptions } = options
@@ -131,6 +132,7 @@ async function planResync(
   if (accepts) return { plan: { rowCount, droppedCount: 0, otherCount: 0, snapshots: [] }, request }
   const logStarts = await offsetsAt(target, 'earliest')
   const isPlain = info.envelope === 'none'
+  if (isPlain) await assertRebuildable(target, logStarts)
   const isDropped = isPlain ? notInLog(logStarts, checkpoint) : olderThan(snapshots, checkpoint.gaps)
   const isOther: RowTest = (_, name) => !isPlain && (name === null || !snapshots.has(name))
   const [droppedCount = 0, otherCount = 0] = await countRows(target, [isDropped, isOther])
@@ -141,6 +143,15 @@ async function planResync(
     return { plan, request: { ...request, startOffsets } }
   const message = 'the table cannot be repaired: the log no longer has the latest snapshot'
   throw new StratalogError('INVALID_REQUEST', message, { hint: SNAPSHOT_HINT })
+}
+
+async function assertRebuildable({ client, info: { topic } }: Target, logStarts: readonly number[]): Promise<void> {
+  if (!(await hasMovedKeys(client, topic))) return
+  const { configs } = await client.metadata.topic(topic)
+  if (!configs['cleanup.policy']?.includes('compact') && logStarts.every((offset) => offset === 0)) return
+  const text = `the table of ${topic} cannot be rebuilt: partitions were added, so the log may have old values of deleted keys`
+  const hint = 'Keep its rows with --accept, or see docs/keys.md#added-partitions.'
+  throw new StratalogError('INVALID_PARTITIONS', text, { topic, hint })
 }
 
 function notInLog(logStarts: readonly number[], { gaps }: Checkpoint): RowTest {

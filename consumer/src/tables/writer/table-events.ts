@@ -13,12 +13,6 @@ export type TableEvent =
   | TableCommitEvent
   /** An upsert table may differ from its source until `stratalog table resync`. Each writer reports a reason once. */
   | { readonly type: 'diverged'; readonly topic: string; readonly reason: string }
-  /** An upsert table has skipped records without a key. The table counts them as rejected. */
-  | { readonly type: 'keyless'; readonly topic: string; readonly recordCount: number }
-  /** Debezium's keys have new field names, so they no longer match earlier rows. Each item lists the names of one version. */
-  | { readonly type: 'key-changed'; readonly topic: string; readonly keyFields: readonly string[] }
-  /** New rows have got values that Debezium left out from earlier rows, but the log has lost records since those. */
-  | { readonly type: 'uncertain'; readonly topic: string; readonly rowCount: number }
   /** New rows lack values that Debezium left out, and that no earlier row has. `_unavailable` names their fields. */
   | { readonly type: 'unavailable'; readonly topic: string; readonly rowCount: number }
   /** No record of a commit had this field of `table.fields`, but some had a similar one. Reported once for each field. */

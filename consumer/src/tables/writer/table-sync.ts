@@ -348,8 +348,10 @@ export class TableSync {
         ).write(request)
       : { encoded: await encodeTopic(request, (task) => encode(task, version)), plan: planned }
     const trails = await extendTrails(log, checkpoint, plan.advances, encoded.trails)
-    // What compaction had removed before the backfill, the table never had.
-    const compacted = checkTopic(table, base, topic).completeAtMs === null ? [] : encoded.compacted
+    // What compaction had removed before the backfill, the table never had, unless a key's previous partition has it.
+    const isBackfill = checkTopic(table, base, topic).completeAtMs === null
+    const isHarmless = encoded.compacted.length === 0 || (isBackfill && !(await log.hasMovedKeys?.()))
+    const compacted = isHarmless ? [] : encoded.compacted
     const deleted = [...encoded.deleted, ...compacted].map(({ cause, partition, startOffset, endOffset }) => {
       return { cause: cause === 'compacted' ? cause : 'deleted', partition, startOffset, endOffset } as const
     })
@@ -378,11 +380,8 @@ export class TableSync {
     const { files, checkpoint, gaps, countsBefore: before } = written
     const { onEvent } = this.#parts
     const { topic } = this.#parts.topic
-    const { unresolvedCount = 0, uncertainCount = 0, keylessCount = 0, keyFields = [] } = written.findings ?? {}
+    const { unresolvedCount = 0, keylessCount = 0 } = written.findings ?? {}
     if (unresolvedCount > 0) onEvent({ type: 'unavailable', topic, rowCount: unresolvedCount })
-    if (uncertainCount > 0) onEvent({ type: 'uncertain', topic, rowCount: uncertainCount })
-    if (keylessCount > 0) onEvent({ type: 'keyless', topic, recordCount: keylessCount })
-    if (keyFields.length > 1) onEvent({ type: 'key-changed', topic, keyFields })
     for (const gap of gaps) onEvent({ type: 'gap', topic, gap })
     const unpartitioned = files.filter(({ partition }) => Object.keys(partition).length === 0)
     if (unpartitioned.length > 0 && partitionFieldsOf(columnsOfTable(metadata)).length > 0) {

@@ -2,6 +2,7 @@
 import type { Client } from '@stratalog/client'
 import type { TopicIdentity } from '@stratalog/iceberg'
 import type { StratalogError } from '@stratalog/proto'
+import { hasMovedKeys } from '../../moved-keys.ts'
 import type { ComparedLog } from '../../replay/ancestry/compare-log.ts'
 import { sourceLog } from '../../replay/ancestry/source-log.ts'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
@@ -35,6 +36,8 @@ export interface TopicLog {
   measure(ranges: readonly PartitionRange[]): Promise<(RangeInfo | StratalogError)[]>
   /** Gives access to the batches up to the stable end. Its reads verify the topic's id, and throw their errors. */
   content(partition: number, end: PartitionEnd): ComparedLog
+  /** Whether partitions were added. Absent if that is unknown. */
+  readonly hasMovedKeys?: () => Promise<boolean>
 }
 
 /** A partition without a leader delays the others by this much. */
@@ -72,6 +75,7 @@ export function clusterLog(
         return error ?? { bytes, firstEpoch: splits[0]?.leaderEpoch ?? 0 }
       })
     },
+    hasMovedKeys: () => hasMovedKeys(client, currentTopic().topic, signal),
     content(partition, { logStartOffset: startOffset, stableEnd: endOffset }) {
       const { topic, topicId } = currentTopic()
       return sourceLog(source, { topic, topicId, partition, startOffset, endOffset }, signal)

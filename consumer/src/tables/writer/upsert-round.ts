@@ -26,10 +26,7 @@ export interface RoundFiles extends Pick<Append, 'edit'> {
   readonly plan: RoundPlan
   /** Set if the table was rebuilt: the counts before the round's own records. */
   readonly counts?: Counts | undefined
-  readonly findings?: Pick<AppliedRound, 'unresolvedCount' | 'uncertainCount' | 'keylessCount'> & {
-    /** The key's lists of field names, if the round has added one. */
-    readonly keyFields: readonly string[]
-  }
+  readonly findings?: Pick<AppliedRound, 'unresolvedCount' | 'keylessCount'>
 }
 
 export interface UpsertCommitParts {
@@ -83,18 +80,17 @@ export class UpsertCommit {
     const { files, edit } = editBetween(base, { ...view, sources: { ...view.sources, gapsUntilMs } }, 'overwrite')
     const offsets = plan.offsets.map((offset, partition) => heldAt.get(partition) ?? offset)
     const advances = plan.advances.map((advance) => ({ ...advance, endOffset: offsets[advance.partition]! }))
-    const hasNewKey = view.keyFields.at(-1) !== draft.view.keyFields.at(-1)
     return {
       encoded: { ...encoded, files, misfitCount: encoded.misfitCount + counts.unresolvedCount },
       plan: heldAt.size === 0 ? plan : { ...plan, offsets, advances },
       edit,
       counts: draft.counts,
-      findings: { ...counts, keyFields: hasNewKey ? view.keyFields : [] },
+      findings: counts,
     }
   }
 
   #roundOf(plan: RoundPlan, request: EncodeTopicRequest): UpsertRound {
-    const { base, checkpoint } = this.#parts
+    const { base, checkpoint, log } = this.#parts
     const { topic, topicId } = checkpoint
     const logRanges = plan.ends.flatMap((end, partition) => {
       if (end instanceof Error) return []
@@ -106,6 +102,7 @@ export class UpsertCommit {
       baseVersion: base.version,
       gaps: [...checkpoint.gaps, ...this.#plan.gaps],
       unfinished: unfinishedOf(plan),
+      hasMovedKeys: log.hasMovedKeys,
       isBehind: plan.isBehind,
       isCaughtUp: !plan.isBehind && plan.error === null,
       // A partition that has failed may have reported the end of a deposed leader.

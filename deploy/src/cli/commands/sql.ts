@@ -44,14 +44,11 @@ export function sqlCommand(): Command {
         "format of the values for --latest (default: the topic's table.envelope)",
       ).choices(['none', 'debezium']),
     )
+    .option('--allow-incomplete', 'warn instead of failing if rows may be missing or outdated')
     .option('--verbose', 'report what was read of each topic')
     .addOption(new Option('--quiet', 'suppress progress output').conflicts('verbose'))
   withSourceOptions(command, "read tiered history, a backup, a broker's data directory or a table instead of a cluster")
     .option('--skip-corrupt', 'skip and report corrupt batches instead of failing')
-    .option(
-      '--allow-incomplete',
-      'accept a result that lacks records that were deleted or that the source does not have',
-    )
     .option('--no-table', "read only the log, and not the topics' Iceberg tables")
     .option('--no-prune', 'read all records, so that all of them determine the columns')
   withRegistryOptions(command).optionsGroup('Options:').addHelpText('after', HELP)

@@ -2,6 +2,7 @@
  * `stratalog sql`: converts the records that a query needs to temporary Parquet files, and lets DuckDB query those
  * together with the files of the topics' Iceberg tables.
  */
+
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import type { DuckDBResult } from '@duckdb/node-api'
@@ -16,6 +17,7 @@ import { Engine, loadDuckDb } from '../../sql/engine.ts'
 import { type Statement, splitStatements } from '../../sql/query/statements.ts'
 import type { ReadReport, Reporter } from '../../sql/reporter.ts'
 import { runScript } from '../../sql/session.ts'
+import { checkedSource } from '../../sql/topics/checked-source.ts'
 import type { ReadContext } from '../../sql/topics/read-context.ts'
 import { openTableSource } from '../../sql/topics/table-source.ts'
 import type { TopicSource } from '../../sql/topics/topic-data.ts'
@@ -196,15 +198,17 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     printer = new ResultPrinter(engine, options, signal)
     const print = printer.print.bind(printer)
     await withSource(options, { engine, reporter, directory: directory.path, signal, latest, envelope }, (source) =>
-      runScript(statements, { engine, source, reporter, mayPrune: options.prune, print }),
+      runScript(statements, {
+        engine,
+        source: checkedSource(source, engine, options.allowIncomplete === true),
+        reporter,
+        mayPrune: options.prune,
+        print,
+      }),
     )
     if (reporter.hasWarned('RECORDS_SKIPPED')) {
       const message = 'the result is incomplete, because corrupt batches were skipped'
       throw new CommandError('INCOMPLETE', message, 'the warnings above locate them')
-    }
-    if (reporter.hasWarned('RECORDS_MISSING') && options.allowIncomplete !== true) {
-      const message = 'the result is incomplete, because records were deleted before they were read'
-      throw new CommandError('INCOMPLETE', message, 'exclude their offsets in the query, or give --allow-incomplete')
     }
   } catch (error) {
     if (signal.aborted) throw interruptedError('the query was interrupted', 'its output may be incomplete')

@@ -18,15 +18,11 @@ interface ResyncFlags extends ClusterOptions, RegistryFlags, CatalogFlags {
   readonly yes?: true
 }
 
-const RETURNING_KEYS = 'If partitions were added to a compacted topic, a rebuild can bring back deleted keys.'
-
 export async function resync(topic: string, options: ResyncFlags): Promise<void> {
   const { accept = false, yes = false, output } = options
   let droppedCount = 0
-  let rebuiltCount = Number.POSITIVE_INFINITY
   const ask = async (plan: ResyncPlan): Promise<void> => {
     droppedCount = plan.droppedCount
-    if (!accept && plan.snapshots.length === 0) rebuiltCount = plan.rowCount
     const summary = accept ? 'No rows are changed.' : planText(plan)
     if (output === 'table') writeDiagnostic(`${escapeLine(summary)}\n`)
     const declinedMessage = `the table of ${topic} was not changed`
@@ -41,15 +37,9 @@ export async function resync(topic: string, options: ResyncFlags): Promise<void>
     const message = `the table's writer has failed, so a catalog may not show the repair yet: ${writerError.message}`
     printWarning({ code: writerError.code, message, hint: writerError.hint }, output)
   }
-  if (rowCount > rebuiltCount) {
-    const message = `the table has gained ${pluralize(rowCount - rebuiltCount, 'row')}`
-    printWarning(
-      { code: 'KEYS_MOVED', message, hint: `${RETURNING_KEYS} Send their tombstones to every partition.` },
-      output,
-    )
-  }
   if (divergence !== null) {
-    const hint = 'take a new snapshot of all its source tables and try again, or keep the rows with --accept'
+    const hint =
+      'remove the cause, with Debezium by a new snapshot of all source tables, and try again, or keep the rows with --accept'
     const message = `the table of ${topic} is still diverged: ${divergence.reason}`
     throw new CommandError('BLOCKED', message, hint)
   }
@@ -59,8 +49,7 @@ export async function resync(topic: string, options: ResyncFlags): Promise<void>
 
 function planText({ rowCount, droppedCount, otherCount, snapshots }: ResyncPlan): string {
   const rows = `${formatCount(droppedCount)} of the table's ${pluralize(rowCount, 'row')}`
-  if (snapshots.length === 0)
-    return `The table is rebuilt from the log, which drops or reverts up to ${rows}. ${RETURNING_KEYS}`
+  if (snapshots.length === 0) return `The table is rebuilt from the log, which drops or reverts up to ${rows}.`
   const names = formatNameList(snapshots.map(({ table }) => table || 'the source table'))
   const time = formatTimestamp(Math.min(...snapshots.map(({ startMs }) => startMs)))
   const rest =

@@ -1,7 +1,9 @@
 /** `stratalog table run`: keeps tables current until it receives a signal. */
 import { runTableWriter } from '@stratalog/consumer'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
+import { formatNameList } from '../output/waiting.ts'
 import { printWarning } from '../output/warning.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -43,4 +45,7 @@ export async function runWriter(topics: readonly string[], options: RunOptions):
     })
   })
   if (once && !log.hasStartedTable) printWarning(NO_TABLES, output)
+  if (!once || log.incompleteTopics.size === 0) return
+  const message = `the rows of ${formatNameList([...log.incompleteTopics])} are committed, but may be wrong or incomplete`
+  throw new CommandError('INCOMPLETE', message, 'see the warnings above')
 }

@@ -2,7 +2,7 @@
 import type { TableCommitEvent, TableEvent } from '@stratalog/consumer'
 import { pluralize, shortText, type TableGap } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import { divergedWarning, resyncHint } from '../../diagnostics/diverged-table.ts'
+import { divergedWarning } from '../../diagnostics/diverged-table.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
@@ -10,6 +10,8 @@ import { printWarning } from '../output/warning.ts'
 
 export class WriterLog {
   hasStartedTable = false
+  /** The topics whose tables have diverged, or that this writer has left without records or values. */
+  readonly incompleteTopics: Set<string> = new Set()
   readonly #output: OutputFormat
   readonly #isQuiet: boolean
   /** The topics whose rows in `_rest` were reported. Later ones are only counted in the progress lines. */
@@ -26,6 +28,8 @@ export class WriterLog {
 
   print(event: TableEvent): void {
     this.hasStartedTable ||= event.type === 'started'
+    const isLoss = event.type === 'gap' && event.gap.cause === 'deleted'
+    if (isLoss || event.type === 'diverged' || event.type === 'unavailable') this.incompleteTopics.add(event.topic)
     if (event.type === 'failed') {
       const { code, message, hint } = event.error
       this.#warn({
@@ -39,9 +43,6 @@ export class WriterLog {
     else if (event.type === 'misspelled') this.#warn(misspelledWarning(event.topic, event.field, event.similarField))
     else if (event.type === 'column-changed') this.#warn(columnWarning(event))
     else if (event.type === 'unavailable') this.#warn(unavailableWarning(event.topic, event.rowCount))
-    else if (event.type === 'uncertain') this.#warn(uncertainWarning(event.topic, event.rowCount))
-    else if (event.type === 'key-changed') this.#warn(keyWarning(event.topic, event.keyFields))
-    else if (event.type === 'keyless') this.#warn(keylessWarning(event.topic, event.recordCount))
     else if (event.type === 'unpartitioned') this.#warn(unpartitionedWarning(event.topic, event.rowCount))
     else {
       const { type, ...details } = event
@@ -83,9 +84,6 @@ function sentenceOf(
         | 'column-changed'
         | 'unpartitioned'
         | 'unavailable'
-        | 'uncertain'
-        | 'keyless'
-        | 'key-changed'
     }
   >,
 ): string {
@@ -142,7 +140,7 @@ function gapWarning(topic: string, { cause, partition, startOffset, endOffset }:
     return {
       code: 'TABLE_GAP',
       message,
-      hint: 'keep a writer running, or raise delete.retention.ms; a new table has no deleted keys, and an upsert table rebuilds the partition',
+      hint: 'keep a writer running, or raise delete.retention.ms; an upsert table rebuilds the partition',
     }
   }
   const message = `table ${topic}: ${range} were deleted before they were read, so the table lacks them`
@@ -162,31 +160,6 @@ function unavailableWarning(topic: string, rowCount: number): Warning {
     code: 'VALUES_UNAVAILABLE',
     message: `table ${topic}: Debezium left out unchanged large values that the table does not have, so they are null in ${pluralize(rowCount, 'row')}`,
     hint: 'see them with `where _unavailable is not null`; take a new snapshot, and set REPLICA IDENTITY FULL on the source table',
-  }
-}
-
-function uncertainWarning(topic: string, rowCount: number): Warning {
-  return {
-    code: 'VALUES_UNCERTAIN',
-    message: `table ${topic}: records were removed before they were read, so the unchanged large values of ${pluralize(rowCount, 'row')} may be outdated`,
-    hint: 'take a new snapshot with Debezium, and set REPLICA IDENTITY FULL on the source table',
-  }
-}
-
-function keyWarning(topic: string, keyFields: readonly string[]): Warning {
-  const versions = keyFields.map((names) => `(${shortText(names, 200)})`).join(' and ')
-  return {
-    code: 'KEY_FIELDS_CHANGED',
-    message: `table ${topic}: keys have different fields, ${versions}, so rows with an earlier key are no longer updated or deleted`,
-    hint: resyncHint(topic),
-  }
-}
-
-function keylessWarning(topic: string, recordCount: number): Warning {
-  return {
-    code: 'RECORDS_WITHOUT_KEY',
-    message: `table ${topic}: rejected ${pluralize(recordCount, 'record')} without a key`,
-    hint: 'table.mode=upsert needs keys; with Debezium, give the source table a primary key, or set message.key.columns',
   }
 }
 

@@ -1,25 +1,34 @@
 /** Reduces all records of a topic to the current row of each key, by the same rules as an upsert table. */
-import { BUILT_IN_COLUMNS, collidingKeyTypes, KEY_SYNTAX, REST_FIELD_ID } from '@stratalog/consumer/tables'
+import {
+  BUILT_IN_COLUMNS,
+  hasKeyVersions,
+  KEY_SYNTAX,
+  keyTypeConflict,
+  MOVED_KEYS_TEXT,
+  REST_FIELD_ID,
+} from '@stratalog/consumer/tables'
 import { TIMESTAMP_FIELD_ID } from '@stratalog/iceberg/write'
 import { pluralize } from '@stratalog/proto'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { type Engine, queryFailed } from '../engine.ts'
 import { EVERYTHING } from '../query/selection.ts'
 import { mergeRanges } from './log-ranges.ts'
-import { type Gap, missingKeysWarning, rejectedWarnings } from './read-warnings.ts'
+import { type Gap, missingKeysWarning } from './read-warnings.ts'
 import type { ReadRequest, TopicData } from './topic-data.ts'
 import { aliasOf, KEY_FIELD_ID, OFFSET_FIELD_ID, PARTITION_FIELD_ID } from './topic-view.ts'
 
 const KEY = aliasOf(KEY_FIELD_ID)
+const IS_OBJECT = `starts_with(${KEY}, '{') AND strlen(${KEY}) <= ${KEY_SYNTAX.bytesMax}`
+const NON_NULL = `CASE WHEN contains(${KEY}, ':null') THEN regexp_replace(${KEY}, '${KEY_SYNTAX.nulls}', '\\1', 'g') ELSE ${KEY} END`
 /** The same for equal keys, like the writer's `keyIdentity`. */
 const IDENTITY = `
-  CASE WHEN starts_with(${KEY}, '{') AND (contains(${KEY}, ',') OR contains(${KEY}, '.'))
-    AND strlen(${KEY}) <= ${KEY_SYNTAX.bytesMax} AND regexp_matches(${KEY}, '${KEY_SYNTAX.object}')
+  CASE WHEN NOT (${IS_OBJECT}) THEN ${KEY}
+  WHEN (contains(${KEY}, ',') OR contains(${KEY}, '.')) AND regexp_matches(${NON_NULL}, '${KEY_SYNTAX.object}')
   THEN '{' || array_to_string(list_sort(list_transform(
-    regexp_extract_all(${KEY}, '${KEY_SYNTAX.member}'),
+    regexp_extract_all(${NON_NULL}, '${KEY_SYNTAX.member}'),
     lambda member: regexp_replace(member, '${KEY_SYNTAX.trailingZeros}', '\\1\\2\\3')
   )), ',') || '}'
-  ELSE ${KEY} END`
+  ELSE ${NON_NULL} END`
 const PARTITION = aliasOf(PARTITION_FIELD_ID)
 const OFFSET = aliasOf(OFFSET_FIELD_ID)
 const NEWEST_FIRST = `${aliasOf(TIMESTAMP_FIELD_ID)} DESC NULLS LAST`
@@ -37,6 +46,10 @@ export interface RecordHistory {
   readonly cutPartitions: readonly number[]
   /** See the field of this name in `Changes`. */
   readonly keyTypes: readonly string[]
+  /** Whether compaction has removed tombstones from the part of the log that was read. */
+  readonly lacksTombstones: boolean
+  /** Whether the topic is known to have added partitions. */
+  readonly hasMovedKeys: boolean
 }
 
 /** @param parts queries of the records of `data`. Within a partition, each has later records than the one before it. */
@@ -44,7 +57,7 @@ export async function latestRows(
   engine: Engine,
   data: TopicData,
   parts: readonly string[],
-  { gaps, cutPartitions, keyTypes }: RecordHistory,
+  { gaps, cutPartitions, keyTypes, lacksTombstones, hasMovedKeys }: RecordHistory,
 ): Promise<TopicData> {
   const { topic } = data.report
   const dropped = BUILT_IN_COLUMNS.fields.find(({ id }) => !data.columns.fields.some((field) => field.id === id))
@@ -54,10 +67,19 @@ export async function latestRows(
       'Query the log with --no-table.',
     )
   }
-  const warnings = [...data.warnings, ...(await keyWarnings(engine, topic, data.query))]
+  const { keylessCount, spreadCount } = await countKeys(engine, data.query)
+  const warnings = [...data.warnings]
+  const doubt = (reason: string, hint = '--no-latest shows all records'): void => {
+    warnings.push({ code: 'INCOMPLETE', message: `in ${topic}, ${reason}`, hint })
+  }
+  if (lacksTombstones && (hasMovedKeys || spreadCount > 0)) doubt(MOVED_KEYS_TEXT, 'see docs/keys.md#added-partitions')
+  if (lacksTombstones && hasKeyVersions(keyTypes))
+    doubt('tombstones were removed, but not records with an earlier key schema')
+  if (spreadCount > 0) warnings.push(spreadWarning(topic, spreadCount))
+  if (keylessCount > 0) doubt(`current rows omit ${pluralize(keylessCount, 'record')} without a key`)
   if (await lacksFirstRecords(engine, data.query, cutPartitions)) warnings.push(missingKeysWarning(topic))
-  const collision = collidingKeyTypes([], keyTypes)
-  if (collision !== null) warnings.push(collisionWarning(topic, collision))
+  const conflict = keyTypeConflict([], keyTypes)
+  if (conflict !== null) doubt(conflict)
   return { ...data, query: latestQuery(parts, gaps), omitsRows: true, warnings }
 }
 
@@ -87,19 +109,22 @@ function positionOf(gaps: readonly Gap[]): string {
 }
 
 /** @param records the query of all records. */
-async function keyWarnings(engine: Engine, topic: string, records: string): Promise<Warning[]> {
+async function countKeys(engine: Engine, records: string): Promise<Record<'keylessCount' | 'spreadCount', number>> {
   const [counts] = await engine.rowsOutsideTransaction(`
     SELECT sum(record_count) FILTER (key_identity IS NULL), count(key_identity) FILTER (is_spread) FROM (
       SELECT ${IDENTITY} AS key_identity, count(*) AS record_count, min(${PARTITION}) < max(${PARTITION}) AS is_spread
       FROM (${records}) GROUP BY key_identity
     )`)
   const [keylessCount = 0, spreadCount = 0] = counts!.map(Number)
-  const spread: Warning = {
+  return { keylessCount, spreadCount }
+}
+
+function spreadWarning(topic: string, keyCount: number): Warning {
+  return {
     code: 'KEYS_IN_SEVERAL_PARTITIONS',
-    message: `${topic} has ${pluralize(spreadCount, 'key')} in more than one partition, where _timestamp decides the current row`,
+    message: `${topic} has ${pluralize(keyCount, 'key')} in more than one partition, where _timestamp decides the current row`,
     hint: "the result depends on the producers' clocks, unless the topic has message.timestamp.type=LogAppendTime",
   }
-  return [...rejectedWarnings(topic, keylessCount, 'a key'), ...(spreadCount > 0 ? [spread] : [])]
 }
 
 async function lacksFirstRecords(engine: Engine, records: string, partitions: readonly number[]): Promise<boolean> {
@@ -108,12 +133,4 @@ async function lacksFirstRecords(engine: Engine, records: string, partitions: re
     `SELECT count(DISTINCT ${PARTITION}) FROM (${records}) WHERE ${OFFSET} = 0 AND ${PARTITION} IN (${partitions})`,
   )
   return Number(counts![0]) < partitions.length
-}
-
-function collisionWarning(topic: string, names: string): Warning {
-  return {
-    code: 'KEYS_COLLIDE',
-    message: `in ${topic}, keys of the record types ${names} have the same fields, so their rows replace each other`,
-    hint: '--no-latest shows all records',
-  }
 }

@@ -18,7 +18,7 @@ const GAP_TEXTS: Readonly<Record<string, Omit<Warning, 'message'> & { readonly p
   deleted: {
     code: 'RECORDS_MISSING',
     predicate: 'deleted from the log before being read',
-    hint: 'the result lacks their records; a backup or tiered history may still have them',
+    hint: 'exclude their offsets in the query, or read a backup or tiered history that has them',
   },
   corrupt: {
     code: 'RECORDS_SKIPPED',
@@ -36,21 +36,25 @@ const GAP_TEXTS: Readonly<Record<string, Omit<Warning, 'message'> & { readonly p
     hint: 'each of these offsets may have two rows; --latest gives the current row of each key, and orders those by _timestamp',
   },
   'truncated-upserts': {
-    code: 'OFFSETS_REUSED',
+    code: 'INCOMPLETE',
     predicate: 'reused after the log had lost records',
     hint: 'the result has the rows of the lost records until a writer has run; --no-table reads only the log',
   },
 }
 
-/** Returns a warning for each cause of the gaps that the selection touches. */
-export function gapWarnings(topic: string, gaps: readonly Gap[], selection: Selection): Warning[] {
+/**
+ * Returns a warning for each cause of the gaps that the selection touches.
+ * @param isLatest whether the result has current rows, which a missed tombstone makes wrong.
+ */
+export function gapWarnings(topic: string, gaps: readonly Gap[], selection: Selection, isLatest: boolean): Warning[] {
   return Object.entries(GAP_TEXTS).flatMap(([cause, { code, predicate, hint }]) => {
-    const found = gaps.filter((gap) => gap.cause === cause && overlaps(selection, regionOfRange(gap)))
+    const found = gaps.filter((gap) => gap.cause === cause && (isLatest || overlaps(selection, regionOfRange(gap))))
     const [first] = found
     if (first === undefined) return []
     const count = found.reduce((sum, gap) => sum + gap.endOffset - gap.startOffset, 0)
     const example = `${first.startOffset} to ${first.endOffset - 1} of partition ${first.partition}`
-    return { code, message: `${topic} has ${pluralize(count, 'offset')} ${predicate}, such as ${example}`, hint }
+    const message = `${topic} has ${pluralize(count, 'offset')} ${predicate}, such as ${example}`
+    return { code: isLatest && cause === 'compacted' ? 'INCOMPLETE' : code, message, hint }
   })
 }
 
@@ -80,39 +84,21 @@ export function divergenceWarnings(topic: string, sources: TableView['sources'],
   const divergence = divergenceOfSources(sources)
   if (divergence === null) return []
   const warning = divergedWarning(topic, divergence.reason)
-  const hint =
-    'a table can be repaired with `stratalog table resync` (docs/current-state-tables.md); --no-latest shows all records'
-  return [hasTable ? warning : { ...warning, hint }]
+  return [hasTable ? warning : { ...warning, hint: '--no-latest shows all records' }]
 }
 
 export function missingKeysWarning(topic: string): Warning {
   return {
-    code: 'KEYS_MISSING',
+    code: 'INCOMPLETE',
     message: `the first records of ${topic} were deleted, so keys without a later record have no current row`,
     hint: 'to keep every key, use cleanup.policy=compact, or give the topic a table before retention begins',
   }
 }
 
-export function rejectedUpsertWarnings(topic: string, count: number, envelope: string | undefined): Warning[] {
-  if (envelope !== 'debezium' || count === 0) return rejectedWarnings(topic, count)
-  const message = `${topic} has ${pluralize(count, 'record')} without a Debezium change event or without a key`
-  const hint = 'if Debezium does not write this topic, use the envelope none; --no-latest shows all records'
-  return [{ code: 'RECORDS_REJECTED', message, hint }]
-}
-
-/** @param missing what the records lack. */
-export function rejectedWarnings(topic: string, count: number, missing = 'a key or a usable value'): Warning[] {
-  const message = `${topic} has ${pluralize(count, 'record')} without ${missing}`
-  const hint = 'current rows omit the records without a key; --no-latest shows all records'
-  return count > 0 ? [{ code: 'RECORDS_REJECTED', message, hint }] : []
-}
-
-export function uncertainWarning(topic: string): Warning {
-  return {
-    code: 'VALUES_UNCERTAIN',
-    message: `placeholders in ${topic} were filled from earlier rows, but the log has lost records that may have changed those values`,
-    hint: 'set REPLICA IDENTITY FULL on the source table, and take a new snapshot of it',
-  }
+export function rejectedWarnings(topic: string, count: number, envelope: string | undefined): Warning[] {
+  const expected = envelope === 'debezium' ? 'a Debezium change event' : 'a usable value'
+  const message = `${topic} has ${pluralize(count, 'record')} without a key or ${expected}`
+  return count > 0 ? [{ code: 'RECORDS_REJECTED', message, hint: '--no-latest shows all records' }] : []
 }
 
 export function expiryWarning(topic: string, retentionMs: number): Warning {

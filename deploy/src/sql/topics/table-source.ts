@@ -6,7 +6,7 @@ import { checkLocation, tableModeOf } from '@stratalog/iceberg'
 import { currentFiles } from './current-files.ts'
 import { latestRows, withoutPruning } from './latest-rows.ts'
 import type { ReadContext } from './read-context.ts'
-import { divergenceWarnings, gapWarnings, rejectedUpsertWarnings, upsertGaps } from './read-warnings.ts'
+import { divergenceWarnings, gapWarnings, rejectedWarnings, upsertGaps } from './read-warnings.ts'
 import { findHead, TableSnapshot } from './table-snapshot.ts'
 import type { TopicData, TopicSource } from './topic-data.ts'
 
@@ -30,7 +30,7 @@ export async function openTableSource(data: string, context: ReadContext): Promi
   const upsertWarnings = snapshot.isUpsert
     ? [
         ...divergenceWarnings(topic, snapshot.sources, true),
-        ...rejectedUpsertWarnings(topic, rejectedCount, tableModeOf(head.metadata).envelope),
+        ...rejectedWarnings(topic, rejectedCount, tableModeOf(head.metadata).envelope),
       ]
     : []
   const reportedGaps = snapshot.isUpsert ? upsertGaps(gaps, [], head.metadata) : gaps
@@ -48,11 +48,20 @@ export async function openTableSource(data: string, context: ReadContext): Promi
         unseenOffsetCount: 0,
         restCount: Math.min(files.restCount, misfitCount + rejectedCount) + misfitChange,
         omitsRows: snapshot.isUpsert || files.deletes !== null,
-        warnings: [...gapWarnings(topic, reportedGaps, request.selection), ...upsertWarnings],
+        warnings: [
+          ...gapWarnings(topic, reportedGaps, request.selection, isReduced || snapshot.isUpsert),
+          ...upsertWarnings,
+        ],
         report: { topic, table: files.report, log: NO_LOG },
       }
       return isReduced
-        ? await latestRows(context.engine, data, queries, { gaps, cutPartitions: [], keyTypes: [] })
+        ? await latestRows(context.engine, data, queries, {
+            gaps,
+            cutPartitions: [],
+            keyTypes: [],
+            lacksTombstones: false,
+            hasMovedKeys: false,
+          })
         : data
     },
   }

@@ -10,6 +10,7 @@ import {
   DiskKeyCache,
   EMPTY_VIEW,
   type FileOrigin,
+  hasMovedKeys,
   type Omission,
   omissionError,
   planRound,
@@ -41,8 +42,7 @@ import {
   type Gap,
   gapWarnings,
   missingKeysWarning,
-  rejectedUpsertWarnings,
-  uncertainWarning,
+  rejectedWarnings,
   upsertGaps,
 } from './read-warnings.ts'
 import { findHead, localFileOf, type TableFiles, TableSnapshot } from './table-snapshot.ts'
@@ -90,21 +90,10 @@ async function openReader(name: string, context: LogContext): Promise<TopicReade
   })
   const [info = null] = (await client?.admin.tables.list({ topics: [name] }, { signal })) ?? []
   const latest = context.latest ?? info?.mode === 'upsert'
-  const envelope = latest ? (context.envelope ?? info?.envelope ?? (await findEnvelope(name, context))) : 'none'
+  const { configs = {} } = (await client?.metadata.topic(name, { signal })) ?? {}
+  const ownEnvelope = configs['table.envelope'] === 'debezium' ? 'debezium' : 'none'
+  const envelope = latest ? (context.envelope ?? info?.envelope ?? ownEnvelope) : 'none'
   return new TopicReader(name, topic, ranges, omissions, info, { ...context, latest, envelope })
-}
-
-/** Returns the setting of a topic without a table. */
-async function findEnvelope(topic: string, { client, reporter, signal }: LogContext): Promise<LogContext['envelope']> {
-  try {
-    const configs = await client?.admin.describeTopicConfig(topic, { signal })
-    return configs?.some(({ key, value }) => key === 'table.envelope' && value === 'debezium') ? 'debezium' : 'none'
-  } catch (error) {
-    if (!isStratalogError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error
-    const message = `reading table.envelope of ${topic} needs DescribeConfigs, so its values are not unwrapped`
-    reporter.warn({ code: 'ENVELOPE_UNKNOWN', message, hint: 'give --envelope none or --envelope debezium' })
-    return 'none'
-  }
 }
 
 class TopicReader {
@@ -173,14 +162,22 @@ class TopicReader {
       restCount: tableRestCount + log.misfitCount + log.rejectedCount + misfitChange,
       omitsRows: isUpsert || Boolean(files?.deletes),
       warnings: [
-        ...gapWarnings(topic, [...gaps, ...log.skipped, ...compacted], request.selection),
+        ...gapWarnings(topic, [...gaps, ...log.skipped, ...compacted], request.selection, context.latest === true),
         ...(isUpsert ? this.#upsertWarnings(log, base !== null) : []),
       ],
       report: { topic, table: files?.report ?? null, log: log.report },
     }
     if (isUpsert) return data
-    const history = { gaps: checkpoint?.gaps ?? [], cutPartitions: this.#cutPartitions, keyTypes: log.keyTypes }
-    return this.#withoutExpired(context.latest ? await latestRows(context.engine, data, queries, history) : data)
+    if (!context.latest) return this.#withoutExpired(data)
+    const lacksTombstones = log.compacted.length > 0
+    const history = {
+      gaps: checkpoint?.gaps ?? [],
+      cutPartitions: this.#cutPartitions,
+      keyTypes: log.keyTypes,
+      lacksTombstones,
+      hasMovedKeys: lacksTombstones && (await hasAddedPartitions(tail.name, context)),
+    }
+    return this.#withoutExpired(await latestRows(context.engine, data, queries, history))
   }
 
   /** @param isOnTable whether the log's records were applied to the table, rather than to an empty one. */
@@ -191,7 +188,7 @@ class TopicReader {
     return [
       ...divergenceWarnings(topic, sources, snapshot !== undefined),
       ...(this.#cutPartitions.length > 0 && !checkpoint?.offsets.length ? [missingKeysWarning(topic)] : []),
-      ...rejectedUpsertWarnings(topic, (checkpoint?.rejectedCount ?? 0) + log.rejectedCount, this.#context.envelope),
+      ...rejectedWarnings(topic, (checkpoint?.rejectedCount ?? 0) + log.rejectedCount, this.#context.envelope),
     ]
   }
 
@@ -344,8 +341,8 @@ async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogCon
         isCaughtUp: unfinished.length === 0,
         gaps: base?.checkpoint.gaps ?? [],
         logRanges,
+        hasMovedKeys: () => hasAddedPartitions(tail.name, context),
       })
-      if (applied.uncertainCount > 0) reporter.warn(uncertainWarning(tail.name))
       view = applied.view
       columns = applied.encoded.columns
       totals.misfitCount += applied.encoded.misfitCount
@@ -362,6 +359,12 @@ async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogCon
     await keyCache.close()
     await store.close()
   }
+}
+
+async function hasAddedPartitions(name: string, { client, source, signal }: LogContext): Promise<boolean> {
+  if (client !== null) return await hasMovedKeys(client, name, signal)
+  const settings = await source.settings?.(await source.topic(name, { signal }), { signal })
+  return settings?.configs['keys.moved'] === 'true'
 }
 
 function reportOf({ ranges }: LogPart, bytes: number): LogFiles['report'] {

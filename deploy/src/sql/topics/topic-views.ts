@@ -1,7 +1,6 @@
 /** The temporary views through which one statement reads its topics. */
 
-import { REST_FIELD_ID, UNAVAILABLE_FIELD } from '@stratalog/consumer/tables'
-import { pluralize } from '@stratalog/proto'
+import { REST_FIELD_ID } from '@stratalog/consumer/tables'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { type Engine, quoteName } from '../engine.ts'
 import { EVERYTHING, isEverything } from '../query/selection.ts'
@@ -53,10 +52,6 @@ export class TopicViews {
     const words = new Set(statementWords.map((word) => word.toLowerCase()))
     const warnings = [...readWarnings]
     if (ordersKeysByOffset(words) && (await this.#hasSpreadKeys(topic))) warnings.push(spreadKeysWarning(topic))
-    if (omitsRows && columns.fields.some(({ name }) => name === UNAVAILABLE_FIELD)) {
-      const count = await this.#countValues(topic, UNAVAILABLE_FIELD)
-      if (count > 0) warnings.push(unavailableWarning(topic, count))
-    }
     if (restCount <= 0) return warnings
     // Another engine may have dropped or renamed the column.
     const rest = columns.fields.find(({ id }) => id === REST_FIELD_ID)
@@ -122,13 +117,5 @@ function spreadKeysWarning(topic: string): Warning {
     code: 'KEYS_IN_SEVERAL_PARTITIONS',
     message: `${topic} has keys in more than one partition, so the greatest _offset of a key may not be its latest record`,
     hint: '--latest gives the current row of each key',
-  }
-}
-
-function unavailableWarning(topic: string, rowCount: number): Warning {
-  return {
-    code: 'VALUES_UNAVAILABLE',
-    message: `${topic} has nulls in place of large values that Debezium did not send, in ${pluralize(rowCount, 'row')} of those read`,
-    hint: 'the column _unavailable names the fields; a new snapshot of the source table provides them',
   }
 }

@@ -45,12 +45,15 @@ for (const mode of ['append', 'upsert']) {
     const equal = [
       ['{"a":1,"b":"\\",x"}', '{"b":"\\",x","a":1}'],
       ['{"a":10}', '{"a":10.00}'],
+      ['{"a":2}', '{"b":null,"c":null,"a":2.0,"d":null}'],
+      ['{"a":{"b":null,"c":1}}', '{"a":{"c":1}}'],
       ['{"a":-1.50}', '{"a":-1.5}'],
       ['{"a":"2020-01-01T00:00:00.120Z"}', '{"a":"2020-01-01T00:00:00.120000Z"}'],
     ]
     const distinct = [
       ['{"a":"1.10"}', '{"a":"1.1"}'],
       ['1.10', '1.1'],
+      ['{"a":"\\",\\"b\\":null"}', '{"a":"\\""}'],
       ['{"a":1}', '{"a":100}'],
     ]
     for (const n of [0, 1]) {
@@ -110,12 +113,14 @@ test('limits, conditions and timestamps do not bring back a replaced row, also i
   const nowMs = Date.now()
   const records = numbered(0, 3000, (n) => ({ key: n < 10 ? 'gone' : 'k', timestamp: nowMs - n }))
   await sql.createTopic('long', [...records, { key: 'gone', value: null }, { value: { n: -1 } }])
-  assert.deepEqual(await valuesAndWarnings('select n from long limit 1', '--latest'), [[2999], ['RECORDS_REJECTED']])
-  assert.deepEqual(await sql.column('select n from long where _offset < 100', '--latest'), [])
+  assert.match((await sql.run('from long', '--latest')).stderr, /^error.*omit 1 record without a key/)
+  const latest = ['--latest', '--allow-incomplete']
+  assert.deepEqual(await valuesAndWarnings('select n from long limit 1', ...latest), [[2999], ['INCOMPLETE']])
+  assert.deepEqual(await sql.column('select n from long where _offset < 100', ...latest), [])
   const backup = sql.directory.join('backup')
   const saved = await runCommand(['backup', backup, '--topic', 'long'], { bootstrap: sql.broker.bootstrap })
   assert.equal(saved.status, 0, saved.stderr)
-  assert.deepEqual(await offlineRows('select n from long', backup, '--latest'), [{ n: 2999 }])
+  assert.deepEqual(await offlineRows('select n from long', backup, ...latest), [{ n: 2999 }])
 })
 
 test('keys are compared without their schemas', async () => {
@@ -163,6 +168,14 @@ test('Debezium events give the same rows from the table, its tail and the log', 
   assert.deepEqual(await sql.column('select body from bare', '--latest', '--envelope', 'debezium'), ['e'])
   assert.match((await sql.run('from bare', '--envelope', 'debezium')).stderr, /--envelope needs --latest/)
   assert.match((await runCommand(['sql', query, '--data', location, '--no-latest'])).stderr, /table\.mode=upsert/)
+})
+
+test('a value that Debezium never sent fails a query', async () => {
+  const update = { key: '{"id":1}', value: { op: 'u', after: { id: 1, body: PLACEHOLDER } } }
+  await sql.createTopic('unsent', [update], { ...UPSERT, 'table.envelope': 'debezium' })
+  assert.equal((await sql.run('from unsent', '--latest')).status, 6)
+  const accepted = await valuesAndWarnings('select id from unsent', '--latest', '--allow-incomplete')
+  assert.deepEqual(accepted, [[1], ['VALUES_UNAVAILABLE']])
 })
 
 test('a query keeps its meaning when the log is read in place of the table', async () => {

@@ -104,7 +104,7 @@ suite('with tables', { concurrency: true }, () => {
     await cluster.write('trimmed')
     await cluster.produce('trimmed', 2, 3, 4)
     await admin.deleteRecords({ topic: 'trimmed', partition: 0, beforeOffset: 3 })
-    assert.match(await cluster.run('table run trimmed --once --json'), /"code":"TABLE_GAP"/)
+    assert.match(await cluster.run('table run trimmed --once --json', 6), /"code":"TABLE_GAP"/)
     await assertPrints('table describe trimmed', /^missed offsets: +2 .*^deleted +0 +1 +3 /ms)
 
     writeFileSync(cluster.directory.join('file'), '')

@@ -23,9 +23,9 @@ async function send(topic: string, op: string, rows: { id: number }[], table = '
   }
 }
 
-async function query(topic: string, columns: string): Promise<string> {
+async function query(topic: string, columns: string, status = 0): Promise<string> {
   await fixture.write(topic)
-  return await fixture.run(`sql select\t${columns}\tfrom\t${topic}\torder\tby\t1 --format csv --quiet`)
+  return await fixture.run(`sql select\t${columns}\tfrom\t${topic}\torder\tby\t1 --format csv --quiet`, status)
 }
 
 test('a replaced column makes a table diverge until a resync adopts a new snapshot', async () => {
@@ -35,7 +35,8 @@ test('a replaced column makes a table diverge until a resync adopts a new snapsh
   assert.doesNotMatch(await query('prices', 'id'), /DIVERGED/)
   const rows = [1, 2].map((id) => ({ id, euros: 4.5 }))
   await send('prices', 'u', rows.slice(0, 1))
-  assert.match(await query('prices', 'id'), /TABLE_DIVERGED.*price was dropped or renamed/)
+  assert.match(await query('prices', 'id', 6), /price was dropped or renamed/)
+  assert.match(await fixture.run('table run prices --once --parallel 1', 6), /TABLE_DIVERGED/)
   assert.match(await fixture.run('table describe prices'), /diverged/)
   assert.match(await fixture.run('table resync prices --yes', 1), /precedes a change/)
   await send('prices', 'r', rows)
@@ -61,7 +62,7 @@ test('a table that begins after retention has diverged until that is accepted', 
   await fixture.produce('late', 1, 2, 3)
   await fixture.run('topic delete-records late --partition 0 --before end --yes')
   await fixture.produce('late', 4)
-  assert.match(await query('late', 'id'), /deleted before the table was created/)
+  assert.match(await query('late', 'id', 6), /deleted before the table was created/)
   assert.match(await fixture.run('table resync late --accept --yes'), /no longer diverged/)
   assert.equal(await query('late', 'id'), 'id\n4\n')
 })
