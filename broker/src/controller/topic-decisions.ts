@@ -158,7 +158,7 @@ export function decideAddPartitions(
 /** @param setting the one that gives each key of the topic a current value. */
 export function movedKeysError(name: string, setting: string, partitionCount: number): StratalogError {
   const text = `topic ${name} has ${setting}, and more partitions would move its keys`
-  const hint = `Copy it with \`${cli`replay ${name} --into NEW --partitions ${partitionCount}`}\`.`
+  const hint = `Copy it with \`${cli`replay ${name} --into NEW --partitions ${partitionCount} --checkpoint DIR --append`}\`.`
   return new StratalogError('INVALID_PARTITIONS', text, { topic: name, hint })
 }
 

@@ -93,11 +93,17 @@ test('a key with records in several partitions keeps its order, and an append ca
 
 test('a topic that has grown is copied with its keys together, unless it has lost records', async () => {
   await client.admin.createTopic({ name: 'grown', partitionCount: 2, configs: { 'keys.moved': 'true' } })
-  await send('grown', [['k', 'old', 0, 1000], ['k', null, 1, 2000]])
+  await send('grown', [
+    ['k', 'old', 0, 1000],
+    ['k', null, 1, 2000],
+  ])
   await run('replay grown --into whole --partitions 2')
   assert.equal((await client.metadata.topic('whole')).configs['keys.moved'], undefined)
   await run('topic delete-records grown --partition 1 --before end --yes')
-  assert.match(await run('replay grown --into revived --partitions 2', 1), /grown-1 has lost records.*\nhint: .*--skip-deleted/)
+  assert.match(
+    await run('replay grown --into revived --partitions 2', 1),
+    /grown-1 has lost records.*\nhint: .*--skip-deleted/,
+  )
 })
 
 test('an append finishes an interrupted copy first, and leaves the producer open', async () => {

@@ -43,7 +43,10 @@ test('a period has exactly the records with its timestamps', async () => {
   assert.equal(await values('--plan', directory.join('plan')), '1,2')
   assert.equal(await values('readings', '--from', end), '20,21')
   const out = ['replay', 'readings', '--out', directory.join('out')]
-  assert.match(await run([...out, '--to', end, '--append'], 1), /the record at \d+ is before that time.*\nhint: .*--clamp/)
+  assert.match(
+    await run([...out, '--to', end, '--append'], 1),
+    /the record at \d+ is before that time.*\nhint: .*--clamp/,
+  )
   await run([...out, '--to', end])
   assert.match(await run([...out, '--append'], 2), /has passed over the records/)
 })

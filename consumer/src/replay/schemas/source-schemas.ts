@@ -39,7 +39,9 @@ export function registrySchemas(registry: SchemaRegistryClient): SourceSchemas {
         versions: await mapConcurrently(numbers, REQUEST_CONCURRENCY, async (number) => {
           return { ...(await registry.version(name, number, options)), deleted: !live.includes(number) }
         }),
-        compatibility: await registry.compatibility(name, { signal }).catch(fallbackOn('SCHEMA_REQUEST_REJECTED', null)),
+        compatibility: await registry
+          .compatibility(name, { signal })
+          .catch(fallbackOn('SCHEMA_REQUEST_REJECTED', null)),
       }
     },
     async subjectsOf(id, signal) {

@@ -13,11 +13,18 @@
  * The copy fails if another client writes to, deletes from or compacts the destination meanwhile.
  */
 import { delay } from '@stratalog/client'
-import { type ReplayGap, TOMBSTONES_REMOVED } from '../gap.ts'
-import { checkOptions, fallbackOn, type TopicPartition, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
+import {
+  checkOptions,
+  fallbackOn,
+  type OptionNames,
+  partitionForKey,
+  StratalogError,
+  type TopicPartition,
+} from '@stratalog/proto'
 import { crc32c, type LogRecord } from '@stratalog/proto/records'
 import { SCHEMA_ID_HEADERS } from '@stratalog/registry'
 import { partitionError } from '../errors.ts'
+import { type ReplayGap, TOMBSTONES_REMOVED } from '../gap.ts'
 import { type ReplaySplit, wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
@@ -226,7 +233,8 @@ class TopicCopy implements MergingSink {
     const isAppend = first !== undefined && manifest.splits.every(({ id }) => id !== first.splitId)
     for (const { topic, topicId, partitions } of manifest.topics) {
       const settings = options.source.settings?.({ topic, topicId }, { signal: this.#options.signal })
-      const hasMovedKeys = (await settings?.catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null)))?.configs['keys.moved'] === 'true'
+      const hasMovedKeys =
+        (await settings?.catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null)))?.configs['keys.moved'] === 'true'
       if (isAppend || (hasMovedKeys && this.joinsPartitions)) this.#needTombstones.add(topic)
       const cut = partitions.find(({ startOffset }) => startOffset > 0)
       if (cut !== undefined && manifest.from === 'earliest' && this.#needTombstones.has(topic))

@@ -300,7 +300,7 @@ for (const fault of ['missing', 'corrupt']) {
   })
 }
 
-test('a replay of a data directory warns of records beyond the checkpoint of committed offsets', async () => {
+test('a replay of a data directory does not omit records beyond the checkpoint of committed offsets', async () => {
   using directory = new TemporaryDirectory()
   await using site = await BackupTestCluster.start()
   const [broker] = site.brokers
@@ -316,7 +316,7 @@ test('a replay of a data directory warns of records beyond the checkpoint of com
     site.run('replay', 'tail', '--data', broker!.dataDir, ...args)
   assert.doesNotMatch((await replay()).stderr, /warning/)
   copyFileSync(directory.join('earlier'), checkpoint)
-  assert.match((await replay()).stderr, /^error: OFFSET_NOT_AVAILABLE.*tail-0 only up to offset 1/)
+  await assert.rejects(replay(), /error: OFFSET_NOT_AVAILABLE.*tail-0 only up to offset 1/)
   assert.doesNotMatch(String((await replay('--clamp')).stdout), /just before a crash/)
   assert.match(String((await replay('--unsafe-to-log-end')).stdout), /just before a crash/)
 })
