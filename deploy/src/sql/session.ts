@@ -32,6 +32,7 @@ export interface SessionOptions {
 type TopicReferences = ReadonlyMap<string, readonly TableReference[]>
 
 /** Other statements may begin a transaction, or define a view or a macro that refers to a topic. */
+const COPY_TARGET = / to '[^']*\.(tsv|arrows?|feather|avro|orc|xls|xml|zip)(?:\.gz|\.zst)?'(.*)/s
 const STATELESS_KEYWORDS = ['select', 'from', 'with', 'pivot', 'unpivot', 'copy', 'set', 'reset']
 const MISSING_TABLE =
   /^(?:Catalog Error: Table with name "?(.+?)"? does not exist|IO Error: No files found that match the pattern "(.+)")/
@@ -43,6 +44,7 @@ const RETRY_OFFSET_COUNT_MAX = 500_000
 export async function runScript(statements: readonly Statement[], options: SessionOptions): Promise<void> {
   for (const statement of statements) {
     rejectExtensions(statement)
+    checkCopyFormat(statement)
     await options.engine.checkSyntax(statement.text)
   }
   const session = new Session(options, new Set(statements.flatMap(({ words }) => words)))
@@ -56,6 +58,15 @@ function rejectExtensions({ keyword, words }: Statement): void {
   if (isSetting || ['install', 'force', 'load'].includes(keyword) || text.startsWith('update extensions')) {
     throw queryFailed('an extension cannot be installed or loaded')
   }
+}
+
+/** DuckDB writes comma-separated text to a file whose extension it does not know. */
+function checkCopyFormat({ keyword, words }: Statement): void {
+  const [, extension, copyOptions = ''] = COPY_TARGET.exec(words.join(' ').toLowerCase()) ?? []
+  if (keyword !== 'copy' || extension === undefined || /\b(?:format|csv|delim|delimiter|sep)\b/.test(copyOptions))
+    return
+  const remedy = extension === 'tsv' ? "add (DELIMITER '\\t')" : 'use .parquet, .csv or .json, or add (FORMAT csv)'
+  throw queryFailed(`COPY would write comma-separated text to a .${extension} file: ${remedy}`)
 }
 
 class Session {

@@ -39,6 +39,8 @@ export interface CopiedRecord {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
   /** ms since 1970; missing where the record has none. */
   readonly timestamp?: number
+  /** The offset in the source. It tells the producer to accept any timestamp. */
+  readonly offset: number
 }
 
 /**
@@ -193,14 +195,14 @@ class TopicCopy implements MergingSink {
     for (const { record: read, split, isExcluded } of records) {
       const record = isExcluded ? this.#deletionBy(read) : read
       if (record === null) continue
-      const { key, value, headers, timestamp } = record
+      const { key, value, headers, timestamp, offset } = record
       this.#trackKey(key, value)
       const preparing = this.#schemas?.prepare(record)
       if (preparing) await preparing
       const partition = this.#partitionOf(record, split.partition)
       const writtenFingerprint = this.#writtenFingerprints.get(partition)?.pop()
       if (writtenFingerprint === undefined) {
-        batch.push({ topic, partition, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) })
+        batch.push({ topic, partition, key, value, headers, offset, ...(timestamp < 0 ? {} : { timestamp }) })
       } else if (writtenFingerprint !== fingerprintOf(record)) {
         const expected = `${split.topic}-${split.partition} at ${record.offset}`
         throw changedDestination(

@@ -14,7 +14,7 @@ import {
 import { listQueues } from '@stratalog/consumer'
 import { pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
-import { CommandError } from '../../diagnostics/command-error.ts'
+import { CommandError, rejectIf } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printList } from '../output/printer.ts'
@@ -44,6 +44,7 @@ const TIMEOUT_MS = 3000
 /** Runs all checks and prints their findings. Errors: `UNHEALTHY` (exit status 6) if a check finds a problem. */
 export async function runDoctor(options: ClusterOptions & { readonly bundle?: string }): Promise<void> {
   const { bundle, output } = options
+  rejectIf(/\.(zip|json|txt)$/i.test(bundle ?? ''), 'a bundle is a tar.gz archive', 'end its name with .tar.gz')
   const findings = await withClient(options, async (client) => {
     const { admin } = client
     const [cluster, hostsReport] = await Promise.all([admin.describeCluster(), describeHosts(admin)])

@@ -179,7 +179,7 @@ function checkpointDirOf({ target }: ReplayRequest): string | null {
 
 async function destinationOf(
   { target }: ReplayRequest,
-  { resume, append, output }: ReplayCommandOptions,
+  { resume, append }: ReplayCommandOptions,
   client: Client | null,
   source: ReplaySource,
   signal: AbortSignal,
@@ -188,7 +188,7 @@ async function destinationOf(
   const checkpoint = resume === true || append === true ? readCheckpoint(target.checkpointDir!) : null
   const wasOwned = checkpoint === null ? undefined : checkpoint.request['ownsDestination'] === true
   const { openTopicDestination } = await import('./topic-sink.ts')
-  return await openTopicDestination(client!, source, target, { wasOwned, output, signal })
+  return await openTopicDestination(client!, source, target, { wasOwned, signal })
 }
 
 function sinkOf(

@@ -4,8 +4,6 @@ import { clusterSource, type RecordSink, type ReplayManifest, type ReplaySource,
 import { createProducer } from '@stratalog/producer'
 import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printWarning } from '../output/warning.ts'
 
 export interface CopyTarget {
   readonly topic: string
@@ -38,13 +36,13 @@ export async function openTopicDestination(
   client: Client,
   source: ReplaySource,
   { topic, partitionCount }: CopyTarget,
-  { wasOwned, output, signal }: { wasOwned: boolean | undefined; output: OutputFormat; signal: AbortSignal },
+  { wasOwned, signal }: { wasOwned: boolean | undefined; signal: AbortSignal },
 ): Promise<TopicDestination> {
   const { admin } = client
   const describe = async () =>
     (await admin.describeTopics([topic], { signal }).catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', [])))[0]
   const isOwned = wasOwned ?? (await describe()) === undefined
-  const producer = createProducer(client, { onWarning: (warning) => printWarning(warning, output) })
+  const producer = createProducer(client)
   const partitioning = partitionCount === null ? 'same' : 'key'
   let deferred: Configs = {}
   return {

@@ -121,6 +121,14 @@ test('topics that differ only in case are never confused', async () => {
   await assertFails(['create view v as from Twin; from v, twin'], 1, /cannot be used together/)
 })
 
+test('COPY writes no CSV to a file that is named for another format', async () => {
+  const copy = (name: string): string => `copy (select 1 a, 2 b) to '${sql.directory.join(name)}'`
+  await assertFails([copy('out.arrow')], 1, /comma-separated text to a \.arrow file/)
+  await assertFails([copy('out.tsv')], 1, /DELIMITER/)
+  await sql.text(`${copy('out.tsv')} (delimiter '\\t')`)
+  assert.equal(readFileSync(sql.directory.join('out.tsv'), 'utf8'), 'a\tb\n1\t2\n')
+})
+
 test('semicolons in strings, names and comments do not end a statement', () => {
   const texts = [
     "select ';''', e'\\';', \"a;\"\"\"",
