@@ -12,7 +12,7 @@ import type { FromWorker, SplitResult, WorkerSetup } from './thread-messages.ts'
 const CSV: FileForm = {
   format: 'csv',
   compression: 'none',
-  schema: { mode: 'json', fields: [{ name: 'n', type: 'int64' }], place: false },
+  schema: { mode: 'json', fields: [{ name: 'n', type: 'int64', isInferred: false }], place: false },
 }
 
 const values = (...texts: (string | null)[]): RecordInput[] => texts.map((value) => ({ value, timestamp: 1 }))
