@@ -131,32 +131,7 @@ async function run(
   if (!options.dryRun) await lockStage(stage)
   const plan = await planImport(context)
   const registry = await schemas(true)
-  const omissions = [
-    ...findOmissions(plan.groups, plan.access),
-    ...(registry === null
-      ? await findSchemaUse(context, plan.topics, plan.bounds, options.schemas)
-      : listed('these schemas cannot be copied:', registry.missing)),
-  ]
-  const obstacles = [
-    ...(await findObstacles(context, plan.topics, plan.bounds)),
-    ...(registry?.conflicts ?? []),
-    ...(options.allowIncomplete ? [] : omissions),
-  ]
-  const differences = [
-    ...findDifferences(plan.topics, plan.groups),
-    ...listed('these schemas are copied in part:', registry?.omissions ?? []),
-    ...(options.allowIncomplete ? omissions : []),
-  ]
-  if (options.dryRun) await printDryRun(context, plan, { obstacles, differences, registry, bucketUrl }, output)
-  if (obstacles.length > 0) {
-    const acceptance =
-      omissions.length > 0 && !options.allowIncomplete ? '; --allow-incomplete accepts what is not copied' : ''
-    throw new CommandError(
-      'BLOCKED',
-      summarizeProblems(obstacles),
-      `remove the cause, or select other topics with --topic${acceptance}`,
-    )
-  }
+  const differences = await checkPlan(context, plan, { registry, bucketUrl }, options)
   if (options.dryRun) return
   const onWarning = (warning: Warning): void => printWarning(warning, output)
   const show = (line: string, data: object): void => void (options.quiet || progress.show(line, data))
@@ -199,6 +174,42 @@ async function run(
   })
   progress.stop()
   await printImported(context, plan, { steps, differences, registry, elapsedMs: performance.now() - startMs }, output)
+}
+
+/** Prints the report of a dry run. Returns what will differ from Kafka. Errors: BLOCKED. */
+async function checkPlan(
+  context: ImportContext,
+  plan: ImportPlan,
+  { registry, bucketUrl }: { registry: RegistryOutcome | null; bucketUrl: string },
+  options: KafkaImportOptions,
+): Promise<string[]> {
+  const omissions = [
+    ...findOmissions(plan.groups, plan.access),
+    ...(registry === null
+      ? await findSchemaUse(context, plan.topics, plan.bounds, options.schemas)
+      : listed('these schemas cannot be copied:', registry.missing)),
+  ]
+  const obstacles = [
+    ...(await findObstacles(context, plan.topics, plan.bounds)),
+    ...(registry?.conflicts ?? []),
+    ...(options.allowIncomplete ? [] : omissions),
+  ]
+  const differences = [
+    ...findDifferences(plan.topics, plan.groups),
+    ...listed('these schemas are copied in part:', registry?.omissions ?? []),
+    ...(options.allowIncomplete ? omissions : []),
+  ]
+  if (options.dryRun) await printDryRun(context, plan, { obstacles, differences, registry, bucketUrl }, options.output)
+  if (obstacles.length > 0) {
+    const acceptance =
+      omissions.length > 0 && !options.allowIncomplete ? '; --allow-incomplete accepts what is not copied' : ''
+    throw new CommandError(
+      'BLOCKED',
+      summarizeProblems(obstacles),
+      `remove the cause, or select other topics with --topic${acceptance}`,
+    )
+  }
+  return differences
 }
 
 async function planImport(context: ImportContext): Promise<ImportPlan> {
