@@ -1,5 +1,5 @@
 /** What the tests of keys share. */
-import type { KeyStore } from '@stratalog/producer'
+import type { HistoryOptions, KeyStore } from '@stratalog/producer'
 
 export const INDEXED: Readonly<Record<string, string>> = { 'key.index': 'true' }
 
@@ -10,9 +10,14 @@ export async function current(store: KeyStore, topic: string, key: string): Prom
 }
 
 /** Returns `VERSION VALUE` for each record. */
-export async function historyOf(store: KeyStore, topic: string, key: string, fromVersion = 0): Promise<string[]> {
+export async function historyOf(
+  store: KeyStore,
+  topic: string,
+  key: string,
+  options: HistoryOptions = {},
+): Promise<string[]> {
   const found: string[] = []
-  for await (const { version, value } of store.history(topic, key, { fromVersion })) found.push(`${version} ${value}`)
+  for await (const { version, value } of store.history(topic, key, options)) found.push(`${version} ${value}`)
   return found
 }
 

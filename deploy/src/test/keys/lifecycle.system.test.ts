@@ -10,6 +10,8 @@ import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { TieredCluster } from '../tiering/tiered-cluster.ts'
 import { conflictAt, current, historyOf, INDEXED, replace } from './key-fixture.ts'
 
+const RETAINED = { onIncomplete: 'ignore' } as const
+
 const COMPACTED = {
   'cleanup.policy': 'compact',
   'segment.ms': '100',
@@ -54,7 +56,10 @@ suite('keys', { concurrency: true }, () => {
     }, 'the tombstone is removed')
     const check = async (): Promise<void> => {
       assert.deepEqual([await current(store, 't', 'kept'), await current(store, 't', 'deleted')], ['1 b', 'absent'])
-      assert.deepEqual([await historyOf(store, 't', 'kept'), await historyOf(store, 't', 'deleted')], [['1 b'], []])
+      assert.deepEqual(
+        [await historyOf(store, 't', 'kept', RETAINED), await historyOf(store, 't', 'deleted', RETAINED)],
+        [['1 b'], []],
+      )
       await assert.rejects(store.append('t', 'deleted', [{ value: 'x' }], { ifVersion: 2 }), conflictAt('absent'))
     }
     const overwrite = (pattern: RegExp) => (): void => {
@@ -83,7 +88,7 @@ suite('keys', { concurrency: true }, () => {
     site.passTime(30 * 24 * 3_600_000)
     await until(async () => (await site.store.get('t', 'k')) === null, 'the key has expired')
     await assert.rejects(site.store.append('t', 'k', [{ value: 'y' }], { ifVersion: 0 }), conflictAt('absent'))
-    assert.deepEqual([await replace(site.store, 't', 'k', 'y')], await historyOf(site.store, 't', 'k'))
+    assert.deepEqual([await replace(site.store, 't', 'k', 'y')], await historyOf(site.store, 't', 'k', RETAINED))
   })
 
   test('follow a topic that is undeleted, re-created, or without its index for a while', async () => {

@@ -85,7 +85,7 @@ test('a history spans pages of many and of large records', async () => {
   await Promise.all(values.flatMap((value) => ['k', 'other'].map((key) => site.producer.send({ topic, key, value }))))
   const expected = values.map((value, index) => `${2 * index} ${value}`)
   assert.deepEqual(await historyOf(store, topic, 'k'), expected)
-  assert.deepEqual(await historyOf(store, topic, 'k', 3001), expected.slice(1501))
+  assert.deepEqual(await historyOf(store, topic, 'k', { fromVersion: 3001 }), expected.slice(1501))
 })
 
 test('the compressed records of a Kafka producer are current at once, and misplaced ones are rejected', async (t) => {
