@@ -1,3 +1,4 @@
+/** The interface of the input formats of `produce` and `queue put`. */
 import type { LineLocation } from './input-record.ts'
 import type { EncodingChoice } from './text-encoding.ts'
 

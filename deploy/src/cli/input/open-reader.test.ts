@@ -56,6 +56,7 @@ test('the forms that spreadsheets save give the same records', async () => {
     ...[',', ';', '\t', '|', ', '].map((separator): [string] => [table(separator)]),
     [table(',', '\r\n').trimEnd()],
     [table(',', '\r')],
+    [table(', ').replace(', "', ',"')],
     [`\ufeff${table(';')}`, { encoding: 'UTF8' }],
     [`sep=:\r\n${table(':')}`],
     [utf16],

@@ -149,7 +149,7 @@ function endOfLines(text: string, count: number): number {
   return text.length
 }
 
-/** The separator includes a space if one always follows it, as in a file that was typed. */
+/** The separator includes a space if one precedes every unquoted value, as in a file that was typed. */
 async function detect(sample: string, lineNumber: number, options: RowParserOptions): Promise<string> {
   const candidates: Candidate[] = []
   for (const [name, separator] of SEPARATORS) {
@@ -162,7 +162,8 @@ async function detect(sample: string, lineNumber: number, options: RowParserOpti
   if (names.length < 2) {
     const separator = SEPARATORS.get(names[0] ?? 'comma')!
     const [, ...following] = sample.replace(/"[^"]*"/g, '""').split(separator)
-    return following.length > 0 && following.every((text) => text.startsWith(' ')) ? `${separator} ` : separator
+    const isSpaced = following[0]?.startsWith(' ') && following.every((text) => /^(?:[ "\r\n]|$)/.test(text))
+    return isSpaced ? `${separator} ` : separator
   }
   const hint = `add ${names.map((name) => `--separator ${name}`).join(' or ')}`
   const problem = `begins a table whose separator is ambiguous: ${names.join(' or ')}`

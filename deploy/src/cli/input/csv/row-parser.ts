@@ -41,7 +41,7 @@ export class RowParser {
     this.#options = options
     const onRecord = ({ record, raw }: { record: string[]; raw: string }): void => this.#addRow(record, raw)
     this.#parser = new Parser({
-      delimiter: separator,
+      delimiter: [...new Set([separator, separator[0]!])],
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_column_count: true,
       // Allows a quote within an unquoted cell, as in `5" disk`.
