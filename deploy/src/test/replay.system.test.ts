@@ -289,7 +289,7 @@ describe('stratalog replay', () => {
     const lines = Array.from({ length: 100 }, (_, index) =>
       Buffer.from(index === 50 ? 'caf\xe9\n' : `line ${index}\n`, 'latin1'),
     )
-    await ok(['produce', 'lines', '--quiet'], Buffer.concat(lines))
+    await ok(['produce', 'lines', '--quiet', '--encoding', 'binary'], Buffer.concat(lines))
     const { stdout, stderr } = await run(['replay', 'lines', '--format', 'csv'])
     assert.match(stdout.toString(), /,line 49,\n.*,"data:application\/octet-stream;base64,Y2Fm6Q==",\n.*,line 51,\n/)
     assert.match(stderr, /value: 1 with invalid UTF-8, written in base64; first at offset 50 of lines-0/)

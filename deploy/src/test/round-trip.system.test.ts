@@ -55,7 +55,7 @@ async function sendKillAndCompare(
   try {
     await twoAtATime(files, async (topic, path) => {
       await output(broker.address, ['topic', 'create', topic, '--partitions', '1'])
-      await output(broker.address, ['produce', topic, '--file', path])
+      await output(broker.address, ['produce', topic, '--encoding', 'binary', '--file', path])
       await compare(topic, path, 'before the kill')
     })
     await broker.kill()
