@@ -104,6 +104,16 @@ test('every form of --from and --until', async () => {
   assert.match(beyond.stderr, /OFFSET_OUT_OF_RANGE: offset 11 of ranges-0 does not exist: it holds 0 to 10/)
 })
 
+test('a period has the records with its timestamps, also if they are out of order', async () => {
+  await createTopic('late')
+  const input = [20, 50, 21, 10, 22].map((timestamp) => JSON.stringify({ value: 'v', timestamp })).join('\n')
+  await output(['produce', 'late', '--format', 'jsonl'], { input })
+  const read = (...args: string[]): Promise<string> =>
+    output(['consume', 'late', '--format', '%o ', '--quiet', ...args])
+  assert.equal(await read('--from', '@20', '--until', '@30'), '0 2 4 ')
+  assert.equal(await read('--until', '@30', '--tail', '4'), '0 2 3 4 ')
+})
+
 test('--tail reads the last records of all partitions together, and --from takes a time ago', async () => {
   await createTopic('tail', 3)
   const records = [0, 1, 0, 0, 1, 0].map((partition, index) => ({

@@ -31,7 +31,7 @@ test('every form of start and end position is resolved', () => {
   assert.deepEqual(range(at(50), at(500)), [50, 100])
   assert.deepEqual(range(at(50), at(20)), [50, 50])
   assert.deepEqual(range(EARLIEST, EARLIEST), [10, 10])
-  assert.deepEqual(range(TIME, TIME, false, [30, 40]), [30, 40])
+  assert.deepEqual(range(TIME, TIME, false, [30, 40]), [30, 100])
   assert.deepEqual(range(at(100), null), [100, 100])
 })
 

@@ -37,7 +37,7 @@ export function planQueries(request: ReadRequest, partitions: readonly number[])
   }
   return partitions.flatMap((partition) => [
     { topic, partition, position: queryPositionOf(from) },
-    { topic, partition, position: until === null ? ('latest' as const) : queryPositionOf(until) },
+    { topic, partition, position: until?.kind === 'earliest' ? 'earliest' : 'latest' },
   ])
 }
 
@@ -91,6 +91,11 @@ function endOf({ until, follow }: ReadRequest, result: OffsetResult): number | n
   const { logStartOffset, visibleEnd } = result
   if (until === null) return follow ? null : visibleEnd
   if (until.kind === 'offset') return follow ? until.offset : Math.min(until.offset, visibleEnd)
-  if (until.kind === 'earliest') return logStartOffset
-  return until.kind === 'timestamp' ? Math.min(result.offset ?? visibleEnd, visibleEnd) : visibleEnd
+  return until.kind === 'earliest' ? logStartOffset : visibleEnd
+}
+
+/** Timestamps may go backwards within a partition, so a time bounds the records, and not only the offsets. */
+export function isInPeriod({ from, until }: ReadRequest, timestamp: number): boolean {
+  if (from.kind === 'timestamp' && timestamp < from.timestampMs) return false
+  return until?.kind !== 'timestamp' || timestamp < until.timestampMs
 }

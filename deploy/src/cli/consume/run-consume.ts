@@ -25,7 +25,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
-import { choosePartitions, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
+import { choosePartitions, isInPeriod, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
 
 /** Beyond this size, a tail is ordered in several parts. */
 const ORDERED_BYTES_MAX = 64 * 1024 * 1024
@@ -81,7 +81,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
       for (const { partition, start } of ranges) progress.positions.set(partition, start)
       const nonEmptyRanges = ranges.filter(({ start, end }) => end === null || start < end)
       if (nonEmptyRanges.length > 0)
-        await copyRecords(client, topic, nonEmptyRanges, {
+        await copyRecords(client, request, nonEmptyRanges, {
           startPosition: tails === null ? startPositionOf(request.from) : null,
           tails,
           options,
@@ -119,7 +119,7 @@ async function findRanges(
   const existingRanges = planRanges({ ...request, follow: false }, results)
   const tails = new Map<number, TailRange>()
   for (const together of options.tail === undefined ? existingRanges.map((range) => [range]) : [existingRanges])
-    for (const [partition, tail] of await findTails(consumer, request.topic, together, count, signal))
+    for (const [partition, tail] of await findTails(consumer, request, together, count, signal))
       tails.set(partition, tail)
   return { ranges: ranges.map((range) => ({ ...range, start: tails.get(range.partition)!.start })), tails }
 }
@@ -140,10 +140,11 @@ interface CopyContext {
 
 async function copyRecords(
   client: Client,
-  topic: string,
+  request: ReadRequest,
   ranges: readonly ReadRange[],
   context: CopyContext,
 ): Promise<void> {
+  const { topic } = request
   const { startPosition, tails, options, format, progress, signal } = context
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
@@ -177,6 +178,7 @@ async function copyRecords(
     for await (const batch of tails === null ? batches : inTimeOrder(batches, tails)) {
       const needsHeaders = decoder.needsHeaders(batch)
       for (const record of batch) {
+        if (!isInPeriod(request, record.timestamp)) continue
         let decoded = decoder.decode(record, needsHeaders)
         if (decoded instanceof Promise) {
           out.flush()
@@ -223,13 +225,13 @@ function summary(topic: string, progress: ReadProgress, durationMs: number, opti
  */
 async function findTails(
   consumer: Consumer,
-  topic: string,
+  request: ReadRequest,
   ranges: readonly ReadRange[],
   count: number,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<number, TailRange>> {
   const tails: Tail[] = []
-  for (const range of ranges) tails.push(await readTail(consumer, topic, range, count, signal))
+  for (const range of ranges) tails.push(await readTail(consumer, request, range, count, signal))
   const newestOf = ({ records }: Tail): number => records.at(-1)?.timestamp ?? Number.NEGATIVE_INFINITY
   for (let taken = 0; taken < count && tails.length > 0; taken++) {
     const tail = tails.reduce((newest, each) => (newestOf(each) > newestOf(newest) ? each : newest))
@@ -276,11 +278,12 @@ async function* inTimeOrder(
 /** Reads ever further back, because compaction and transactions leave offsets without records. */
 async function readTail(
   consumer: Consumer,
-  topic: string,
+  request: ReadRequest,
   range: ReadRange,
   count: number,
   signal: AbortSignal,
 ): Promise<Tail> {
+  const { topic } = request
   const { partition, start } = range
   let records: Tail['records'] = []
   for (let [end, span] = [range.end!, count]; end > start && records.length < count; span *= 4) {
@@ -289,7 +292,7 @@ async function readTail(
     await using subscription = await consumer.assign({ partitions: [{ topic, partition, offset }], until }, { signal })
     let earlier: Tail['records'] = []
     for await (const batch of subscription.batches({ signal })) {
-      for (const { offset, timestamp } of batch) earlier.push({ offset, timestamp })
+      for (const { offset, timestamp } of batch) if (isInPeriod(request, timestamp)) earlier.push({ offset, timestamp })
       earlier = earlier.slice(-count)
     }
     records = earlier.concat(records)
