@@ -106,6 +106,7 @@ test('only the error of the API makes an id unknown', async (t) => {
 test('invalid options are rejected without revealing a password', () => {
   for (const options of [
     { url: 'ftp://ann:secret@127.0.0.1' },
+    { url: 'http://127.0.0.1/?key=secret' },
     { url: 'http://ann:secret@127.0.0.1', auth: { token: 'secret' } },
     { url: 'http://127.0.0.1', auth: { token: 'secret\n' } },
     { url: 'http://127.0.0.1', tls: {} },

@@ -93,7 +93,7 @@ function endpointOf(text: string, { url: allUrls, auth, tls }: SchemaRegistryOpt
     // A password that contains a delimiter cannot be told from the rest of the URL, so none of it is shown.
     throw String(allUrls).includes('@')
       ? invalidRegistryOption('url', 'invalid', `${expected}, with its user name and password percent-encoded`)
-      : invalidRegistryOption('url', text, expected)
+      : invalidRegistryOption('url', text.replace(/([?#]).*/s, '$1(hidden)'), expected)
   }
   const base = `${url.origin}${url.pathname.replace(/\/+$/, '')}`
   if (tls !== undefined && url.protocol === 'http:')
