@@ -301,7 +301,7 @@ export function checkSameReplay(
       directory,
       `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(current[name]) ?? 'not given'}`,
       isAppended
-        ? 'Repeat the output options and filters of the first run, or export to another directory.'
+        ? `Repeat the format (--format ${previous['format']}), output options and filters of the first run, or export to another directory.`
         : undefined,
     )
   }
@@ -336,6 +336,7 @@ export async function resolveForm(
     // If the user selected no fields, NDJSON contains the value unchanged, so there are no columns to check.
     schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
     ...(spreadsheet !== undefined && { spreadsheet }),
+    ...(spreadsheet === undefined && format === 'csv' && { protectsFormulas: true }),
   })
   const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
   if (format === 'ndjson' && fields === undefined)

@@ -83,6 +83,8 @@ export interface FileForm {
   readonly schema: OutputSchema
   /** See `FormOptions.spreadsheet`. */
   readonly spreadsheet?: boolean | undefined
+  /** Without it and `spreadsheet`, CSV has exact text: an export of release 0.5.0 continues as it began. */
+  readonly protectsFormulas?: true
 }
 
 /**
@@ -150,7 +152,11 @@ export async function encoderFactory(form: FileForm, decoder: PartDecoder = NO_D
   }
   return format === 'csv'
     ? (target, topicPartition, withHeader) =>
-        new CsvEncoder(target, schema, topicPartition, { withHeader, spreadsheet: form.spreadsheet, decoder })
+        new CsvEncoder(target, schema, topicPartition, {
+          withHeader,
+          spreadsheet: form.spreadsheet ?? (form.protectsFormulas ? undefined : false),
+          decoder,
+        })
     : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema, decoder)
 }
 
