@@ -51,16 +51,18 @@ test('undefined, null and non-JSON results also produce responses', async () => 
     nothing: undefined,
     null: null,
     small: [1n],
-    big: 2n ** 53n,
+    big: 2n ** 53n + 1n,
+    invalid: Number.NaN,
     long: 'x'.repeat(2 ** 20),
   }
   const stop = work<string>('odd', { handler: ({ value }) => responses[value] })
   assert.equal(await queue.request('nothing'), undefined)
   assert.equal(await queue.request('null'), null)
   assert.deepEqual(await queue.request('small'), [1])
-  await assert.rejects(queue.request('big'), {
+  assert.equal(await queue.request('big'), 2n ** 53n + 1n)
+  await assert.rejects(queue.request('invalid'), {
     code: 'JOB_FAILED',
-    message: /not JSON.*as a string/,
+    message: /not JSON.*NaN/,
     hint: /not a dead letter/,
   })
   await assert.rejects(queue.request('long'), { code: 'JOB_FAILED', message: /the limit is 1048576/ })
