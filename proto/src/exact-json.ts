@@ -70,6 +70,16 @@ export function parseWithBigints(text: string): unknown {
   })
 }
 
+/** Returns a number of the JSON text `before` that `after` has only in the form of the nearest double; or null. */
+export function roundedNumber(before: string, after: string): string | null {
+  const numbersOf = (text: string): string[] => Array.from(text.matchAll(NUMBER_CANDIDATES), ([number]) => number)
+  const written = new Set(numbersOf(after))
+  const doubles = new Set([...written].map(Number))
+  const isRounded = (number: string): boolean =>
+    !written.has(number) && !INTEGER.test(number) && doubles.has(Number(number)) && doubleOf(number) === null
+  return numbersOf(before).find(isRounded) ?? null
+}
+
 /** Returns the source text of a number that `parseVerbatim` kept as text; null for any other value. */
 export function rawNumberText(value: unknown): string | null {
   return SUPPORTS_RAW_JSON && EXACT_JSON.isRawJSON(value) ? (value as RawNumber).rawJSON : null

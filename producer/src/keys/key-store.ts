@@ -32,6 +32,7 @@ import {
   type stratalog,
   withResolvers,
 } from '@stratalog/proto'
+import { roundedNumber } from '@stratalog/proto/exact-json'
 import { encodedForOtherClusterError } from '../error-action.ts'
 import { headerList } from '../record.ts'
 import { isSendTraced, TracedRecord } from '../send-tracing.ts'
@@ -54,6 +55,9 @@ import {
   type UpdateResult,
 } from './key-options.ts'
 import type { KeyCall, KeyResponse } from './key-stream.ts'
+
+/** A double keeps 15 digits. */
+const LONG_DECIMAL = /[\d.]{17}/
 
 const CONFLICT_BACKOFF = { initialMs: 4, maxMs: 250 }
 
@@ -112,7 +116,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   /** Returns the key's last record; null if the key is absent. */
   async get(topic: string, key: K, options: CallOptions = {}): Promise<KeyRecord<Out> | null> {
     const call = this.#callOf('get', topic, options, CALL_OPTIONS)
-    const decode = await this.#read(call, await this.#encodeKey(call, key))
+    const { decode } = await this.#read(call, await this.#encodeKey(call, key))
     return await decode()
   }
 
@@ -166,12 +170,13 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     const call = this.#callOf('update', topic, options, CALL_OPTIONS)
     if (typeof change !== 'function') throw invalidOption('change', change, 'a function')
     const attempt = async (bytes: Buffer): Promise<UpdateResult<In | Out> | StratalogError> => {
-      const decode = await this.#read(call, bytes)
+      const { decode, stored } = await this.#read(call, bytes)
       const { value: current = null, version: ifVersion = 'absent' } = (await decode()) ?? {}
       const value = await this.#caller.wait(call, (signal) => withAbort(Promise.resolve(change(current)), signal))
       // The value is decoded again, because `change` may have modified it.
       if (value === undefined || (value === null && ifVersion === 'absent'))
         return { value: (await decode())?.value ?? null, version: ifVersion }
+      await this.#assertNothingRounded(call, stored, value)
       try {
         return { value, version: (await this.#append(call, key, [{ value }], conditionOf({ ifVersion }))).version }
       } catch (error) {
@@ -227,11 +232,27 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   }
 
   /** Returns a function that decodes the key's latest record. */
-  async #read(call: KeyCall, key: Buffer): Promise<() => Promise<KeyRecord<Out> | null>> {
+  async #read(
+    call: KeyCall,
+    key: Buffer,
+  ): Promise<{ decode(): Promise<KeyRecord<Out> | null>; stored: Uint8Array | null }> {
     const { topic } = call
     const { partition, records } = await traceRead('get', topic, this.#caller.read(call, key, { get: { topic, key } }))
-    return async () =>
+    const decode = async (): Promise<KeyRecord<Out> | null> =>
       records.length === 0 ? null : ((await this.#decode(call, partition, records[0]!)) as KeyRecord<Out>)
+    return { decode, stored: records[0]?.value ?? null }
+  }
+
+  /** Errors: SERIALIZATION_FAILED if an update would round a decimal that it has only read. */
+  async #assertNothingRounded(call: KeyCall, stored: Uint8Array | null, value: In | null): Promise<void> {
+    const before = String(stored && bufferOf(stored))
+    if (!LONG_DECIMAL.test(before)) return
+    const { value: written } = await this.#encode(call, { value })
+    const number = written ? roundedNumber(before, String(bufferOf(written))) : null
+    if (number === null) return
+    const text = `the update would round the stored number ${number}, which has more digits than a double`
+    const hint = 'Store such numbers as strings, or use a serializer that keeps their digits.'
+    throw new StratalogError('SERIALIZATION_FAILED', text, { topic: call.topic, hint })
   }
 
   async #append(

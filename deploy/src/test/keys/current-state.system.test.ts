@@ -1,7 +1,7 @@
 /** `update`, and the warnings about keys that expire, are misplaced, or have lost their history. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { createClient, jsonSerde, SILENT_LOGGER } from '@stratalog/client'
+import { createClient, jsonSerde, SILENT_LOGGER, STRING_SERDE } from '@stratalog/client'
 import { createKeyStore, createProducer } from '@stratalog/producer'
 import { collect, TemporaryDirectory, until } from '@stratalog/test-support'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
@@ -57,6 +57,22 @@ test('an update that changes its argument and returns nothing reports the stored
   await using lists = createKeyStore(client, { valueSerde: jsonSerde<number[]>() })
   const written = await lists.update('lists', 'a', () => [1])
   assert.deepEqual(await lists.update('lists', 'a', (list) => void list!.push(2)), written)
+})
+
+test('an update does not round a decimal that it has only read', async () => {
+  await create('amounts')
+  await using texts = createKeyStore(client, { valueSerde: STRING_SERDE })
+  await using amounts = createKeyStore(client, { valueSerde: jsonSerde<Record<string, number>>() })
+  await texts.append('amounts', 'a', [{ value: '{"n":1,"amount":12345678901234567.89,"rate":0.10000000000000001}' }])
+  await assert.rejects(
+    amounts.update('amounts', 'a', (value) => ({ ...value, n: 2 })),
+    {
+      code: 'SERIALIZATION_FAILED',
+      message: /12345678901234567\.89/,
+    },
+  )
+  const { value } = await amounts.update('amounts', 'a', (stored) => ({ ...stored, amount: 5 }))
+  assert.deepEqual(value, { n: 1, amount: 5, rate: 0.1 })
 })
 
 test('a history that another replica has compacted says so', async () => {
