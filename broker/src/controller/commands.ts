@@ -157,7 +157,11 @@ export type Command =
   /** Writes only the records of level-migration.ts. */
   | { readonly type: 'migrate-level' }
   /** Raises the feature level; 0 = to the highest that every broker supports. */
-  | { readonly type: 'upgrade-cluster'; readonly featureLevel: number }
+  | {
+      readonly type: 'upgrade-cluster'
+      readonly featureLevel: number
+      readonly grownTopicIds?: readonly string[] | undefined
+    }
   | {
       readonly type: 'drain-broker'
       readonly brokerId: number

@@ -9,6 +9,7 @@
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import { allows, FEATURE_LEVEL_MAX, type Feature, levelOf, releaseFor } from '../config/feature-levels.ts'
 import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from '../config/topic-config.ts'
+import { KEYS_MOVED } from '../config/topic-config-keys.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
@@ -23,7 +24,7 @@ const LISTED_COUNT_MAX = 10
  */
 export function decideUpgradeCluster(
   image: MetadataImage,
-  { featureLevel: requested }: CommandOf<'upgrade-cluster'>,
+  { featureLevel: requested, grownTopicIds = [] }: CommandOf<'upgrade-cluster'>,
   context: DecisionContext,
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
@@ -47,7 +48,17 @@ export function decideUpgradeCluster(
       `feature level ${featureLevel} cannot be enabled yet: ${joinFirst(reasons, LISTED_COUNT_MAX, '; ')}`,
     )
   }
-  return accepted([{ type: 'feature-level-raised', featureLevel }], result)
+  const marks = grownTopicIds
+    .filter((topicId) => image.topicsById.has(topicId))
+    .map(
+      (topicId): MetadataRecord => ({
+        type: 'topic-config-changed',
+        topicId,
+        set: { [KEYS_MOVED]: 'true' },
+        unset: [],
+      }),
+    )
+  return accepted([{ type: 'feature-level-raised', featureLevel }, ...marks], result)
 }
 
 /**
@@ -109,7 +120,8 @@ export function initialFeatureLevel(controllerLevels: readonly (number | null)[]
 
 /** Returns an error if a record needs a higher feature level; otherwise null. */
 export function checkRecordFeatures(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
-  const feature = records.flatMap(featuresOf).find((each) => !allows(image, each))
+  const raised = records.findLast((record) => record.type === 'feature-level-raised')
+  const feature = records.flatMap(featuresOf).find((each) => !allows(raised ?? image, each))
   if (feature === undefined) return null
   const text = `${feature} needs feature level ${levelOf(feature)}, and the cluster is at ${image.featureLevel}`
   return new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)

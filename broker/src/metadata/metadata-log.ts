@@ -13,7 +13,7 @@
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
-import { type DecodedBatch, LogFollower, type ReplicatedState } from '../replication/log-follower.ts'
+import { type DecodedBatch, decodeBatches, LogFollower, type ReplicatedState } from '../replication/log-follower.ts'
 import type { LogRead, PendingAppend, ReplicatedLog } from '../replication/replicated-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
@@ -192,6 +192,18 @@ export class MetadataLog implements ReplicatedState {
   /** Reads raw batches from `offset` on, for the change history. */
   readRaw(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#follower.log.read(offset, maxBytes)
+  }
+
+  /** Reads the whole log, because the image does not show which topics have gained partitions. */
+  async grownTopicIds(): Promise<string[]> {
+    const topicIds = new Set<string>()
+    for (let offset = 0; offset < this.appliedEnd; ) {
+      const { chunks, nextOffset } = await this.readRaw(offset, 1024 * 1024)
+      const records = chunks.flatMap((chunk) => [...decodeBatches(chunk)]).flatMap((batch) => [...decodeRecords(batch)])
+      for (const record of records) if (record.type === 'partitions-added') topicIds.add(record.topicId)
+      offset = nextOffset
+    }
+    return [...topicIds]
   }
 
   /** Switches to a replica that was opened in place of a corrupt one. */
