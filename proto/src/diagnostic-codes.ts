@@ -83,7 +83,6 @@ export type NoticeCode =
   | 'JOB_NOT_ENDED'
   | 'JOB_RESULT_LOST'
   | 'KEYS_EXPIRE'
-  | 'KEYS_MOVED'
   | 'LOG_TRUNCATED'
   | 'OFFSETS_NOT_COMMITTED'
   | 'PARTITIONER_ENFORCED'

@@ -64,6 +64,7 @@ export function topicCommand(): Command {
       beforeArgument,
     )
     .option('--yes', 'do not ask for confirmation')
+    .option('--force', 'delete even if misplaced keys may get an older value')
     .option('--dry-run', 'show what would be deleted')
     .action(run('deleteRecords'))
   return topic

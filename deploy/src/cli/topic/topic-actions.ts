@@ -8,7 +8,7 @@ import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
-import { warnIfMisplaced } from '../key/misplaced-keys.ts'
+import { assertNoMisplacedKeys } from '../key/misplaced-keys.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -94,6 +94,7 @@ interface AlterOptions extends ClusterOptions {
 interface DeleteRecordsOptions extends ClusterOptions {
   readonly partition: number
   readonly before: DeletionEnd
+  readonly force?: true
   readonly yes?: true
   readonly dryRun?: true
 }
@@ -246,7 +247,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
     }
     const timeText = typeof before === 'object' ? `, before ${formatTimestamp(before.timestampMs)}` : ''
     const range = `offsets ${previousLogStartOffset} to ${logStartOffset} (exclusive) of ${name}${timeText}`
-    await warnIfMisplaced(client, topic, output)
+    if (!options.force) await assertNoMisplacedKeys(client, topic)
     if (dryRun) {
       printDone(`${range} would be deleted; ${remainingText}`, { deleted: false, ...result }, output)
       return

@@ -122,11 +122,15 @@ test('no retention is inherited, and a chosen one is kept closely', async () => 
   assert.notEqual(await store.get('requests', 'request 7'), null)
 })
 
-test('enabling the index, and deleting misplaced keys, warns', async () => {
+test('enabling the index warns, and deleting misplaced keys needs --force', async () => {
   await client.admin.createTopic({ name: 'orders', partitionCount: 2 })
   const producer = createProducer(client)
   for (const partition of [0, 1]) await producer.send({ topic: 'orders', partition, key: 'a', value: '1' })
   assert.match(await warningsOf('topic alter orders --set key.index=true'), /murmur2_random/)
   await until(async () => (await store.describeIndex('orders')).some(({ state }) => state === 'misplaced'), 'the index')
-  assert.match(await warningsOf('topic delete-records orders --partition 0 --before end --dry-run'), /older value/)
+  const deletion = 'topic delete-records orders --partition 0 --before end --yes'
+  const { status, stderr } = await runCommand(deletion.split(' '), { bootstrap: site.bootstrap })
+  assert.notEqual(status, 0)
+  assert.match(stderr, /older value.*\nhint: .*--force/)
+  assert.equal(await warningsOf(`${deletion} --force`), '')
 })
