@@ -1,5 +1,6 @@
 /** The current value of each key of a topic, as far as one pass over its log has come. */
 import { StratalogError } from '@stratalog/proto'
+import { keyTextIdentity } from '../tables/columns/key-identity.ts'
 
 export interface KeyEntry<K, V> {
   readonly key: K
@@ -19,7 +20,7 @@ const ENTRY_OVERHEAD_BYTES = 200
 
 /** Equal keys have the same id, whatever the order of their fields, and with or without those that are null. */
 export function keyIdOf(key: unknown): string {
-  if (typeof key === 'string') return `"${key}`
+  if (typeof key === 'string') return `"${keyTextIdentity(key)}`
   return JSON.stringify(key, (_name, value: unknown) => {
     if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : `${value}n`
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value

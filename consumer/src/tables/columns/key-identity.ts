@@ -1,14 +1,23 @@
 /**
- * Keys that are JSON objects are equal with and without their null fields, and flat ones also whatever their field order,
- * decimal scale and time precision. Only the text of `_key` is used, because stored rows do not have the key's schema.
+ * JSON keys are equal whatever their white space, and with `1.0` or `1`. Objects are equal with and without their null
+ * fields, and flat ones also whatever their field order, decimal scale and time precision.
+ * Only the text of `_key` is used, because stored rows do not have the key's schema.
  */
 const STRING = String.raw`"(?:[^"\\]|\\["\\/a-z])*"`
 const MEMBER = String.raw`${STRING}:(?:${STRING}|[\w.+-]+)`
+const SCALAR = String.raw`${STRING}|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null`
+const SPACE = String.raw`[ \t\r\n]`
+const SIGN = String.raw`[,:\[\]{}]`
 
 /** Queries apply the same rules in DuckDB, so the patterns must also be valid in RE2. */
 export const KEY_SYNTAX: Readonly<
-  Record<'nulls' | 'object' | 'member' | 'trailingZeros', string> & { bytesMax: number }
+  Record<'loose' | 'json' | 'layout' | 'nulls' | 'object' | 'member' | 'trailingZeros', string> & { bytesMax: number }
 > = {
+  /** A quick test for keys that `layout` may change. */
+  loose: String.raw`${SPACE}|\.0+\b`,
+  json: String.raw`^-?(?:0|[1-9]\d*)\.0+$|^[\[{](?:(?:${SCALAR})?(?:${SPACE}|${SIGN}))*$`,
+  /** Its three groups are what stays. */
+  layout: String.raw`(${STRING})|${SPACE}*(${SIGN})${SPACE}*|(\d)\.0+\b`,
   /** Its group is a string that stays. */
   nulls: `,${STRING}:null|${STRING}:null,?|(${STRING})`,
   object: String.raw`^\{${MEMBER}(?:,${MEMBER})*\}$`,
@@ -18,23 +27,34 @@ export const KEY_SYNTAX: Readonly<
   bytesMax: 4096,
 }
 
+const LOOSE = new RegExp(KEY_SYNTAX.loose)
+const JSON_KEY = new RegExp(KEY_SYNTAX.json)
+const LAYOUT = new RegExp(KEY_SYNTAX.layout, 'g')
 const NULLS = new RegExp(KEY_SYNTAX.nulls, 'g')
 const OBJECT = new RegExp(KEY_SYNTAX.object)
 const MEMBERS = new RegExp(MEMBER, 'g')
 const TRAILING_ZEROS = new RegExp(KEY_SYNTAX.trailingZeros)
-const NULL = Buffer.from(':null')
-const [OPEN_BRACE, COMMA, PERIOD] = Buffer.from('{,.')
+const [OPEN_BRACE, OPEN_BRACKET, ZERO] = Buffer.from('{[0')
 
 /** Returns the same bytes for equal keys. */
 export function keyIdentity(key: Buffer | string): Buffer {
-  const bytes = typeof key === 'string' ? Buffer.from(key) : key
-  if (bytes[0] !== OPEN_BRACE || bytes.length > KEY_SYNTAX.bytesMax) return bytes
-  if (!bytes.includes(COMMA!) && !bytes.includes(PERIOD!) && !bytes.includes(NULL)) return bytes
+  if (typeof key === 'string') return Buffer.from(keyTextIdentity(key))
+  if (key[0] !== OPEN_BRACE && key[0] !== OPEN_BRACKET && key.at(-1) !== ZERO) return key
   const given = key.toString()
-  const text = given.includes(':null') ? given.replace(NULLS, '$1') : given
-  if (!OBJECT.test(text)) return text === given ? bytes : Buffer.from(text)
+  const text = keyTextIdentity(given)
+  return text === given ? key : Buffer.from(text)
+}
+
+/** Returns the same text for equal keys. */
+export function keyTextIdentity(key: string): string {
+  const mayBeJson = key[0] === '{' || key[0] === '[' || key.endsWith('0')
+  if (!mayBeJson || Buffer.byteLength(key) > KEY_SYNTAX.bytesMax) return key
+  const compact = LOOSE.test(key) && JSON_KEY.test(key) ? key.replace(LAYOUT, '$1$2$3') : key
+  if (key[0] !== '{') return compact
+  const text = compact.includes(':null') ? compact.replace(NULLS, '$1') : compact
+  if (!(text.includes(',') || text.includes('.')) || !OBJECT.test(text)) return text
   const members = text.match(MEMBERS)!.map((member) => member.replace(TRAILING_ZEROS, '$1$2$3'))
-  return Buffer.from(`{${members.sort().join()}}`)
+  return `{${members.sort().join()}}`
 }
 
 /** Returns the sorted field names as one text; null unless the key is a JSON object. */

@@ -18,12 +18,15 @@ import type { ReadRequest, TopicData } from './topic-data.ts'
 import { aliasOf, KEY_FIELD_ID, OFFSET_FIELD_ID, PARTITION_FIELD_ID } from './topic-view.ts'
 
 const KEY = aliasOf(KEY_FIELD_ID)
-const IS_OBJECT = `starts_with(${KEY}, '{') AND strlen(${KEY}) <= ${KEY_SYNTAX.bytesMax}`
-const NON_NULL = `CASE WHEN contains(${KEY}, ':null') THEN regexp_replace(${KEY}, '${KEY_SYNTAX.nulls}', '\\1', 'g') ELSE ${KEY} END`
+const COMPACT = `
+  CASE WHEN strlen(${KEY}) <= ${KEY_SYNTAX.bytesMax} AND regexp_matches(${KEY}, '${KEY_SYNTAX.loose}') AND regexp_matches(${KEY}, '${KEY_SYNTAX.json}')
+  THEN regexp_replace(${KEY}, '${KEY_SYNTAX.layout}', '\\1\\2\\3', 'g') ELSE ${KEY} END`
+const IS_OBJECT = `starts_with(compact_key, '{') AND strlen(${KEY}) <= ${KEY_SYNTAX.bytesMax}`
+const NON_NULL = `CASE WHEN contains(compact_key, ':null') THEN regexp_replace(compact_key, '${KEY_SYNTAX.nulls}', '\\1', 'g') ELSE compact_key END`
 /** The same for equal keys, like the writer's `keyIdentity`. */
 const IDENTITY = `
-  CASE WHEN NOT (${IS_OBJECT}) THEN ${KEY}
-  WHEN (contains(${KEY}, ',') OR contains(${KEY}, '.')) AND regexp_matches(${NON_NULL}, '${KEY_SYNTAX.object}')
+  CASE WHEN NOT (${IS_OBJECT}) THEN compact_key
+  WHEN (contains(compact_key, ',') OR contains(compact_key, '.')) AND regexp_matches(${NON_NULL}, '${KEY_SYNTAX.object}')
   THEN '{' || array_to_string(list_sort(list_transform(
     regexp_extract_all(${NON_NULL}, '${KEY_SYNTAX.member}'),
     lambda member: regexp_replace(member, '${KEY_SYNTAX.trailingZeros}', '\\1\\2\\3')
@@ -48,7 +51,7 @@ export interface RecordHistory {
   readonly keyTypes: readonly string[]
   /** Whether compaction has removed tombstones from the part of the log that was read. */
   readonly lacksTombstones: boolean
-  /** Whether the topic is known to have added partitions. */
+  /** Whether the topic is known to have added partitions, or several key schemas. */
   readonly hasMovedKeys: boolean
 }
 
@@ -73,7 +76,7 @@ export async function latestRows(
     warnings.push({ code: 'INCOMPLETE', message: `in ${topic}, ${reason}`, hint })
   }
   if (lacksTombstones && (hasMovedKeys || spreadCount > 0)) doubt(MOVED_KEYS_TEXT, 'see docs/keys.md#added-partitions')
-  if (lacksTombstones && hasKeyVersions(keyTypes))
+  else if (lacksTombstones && hasKeyVersions(keyTypes))
     doubt('tombstones were removed, but not records with an earlier key schema')
   if (spreadCount > 0) warnings.push(spreadWarning(topic, spreadCount))
   if (keylessCount > 0) doubt(`current rows omit ${pluralize(keylessCount, 'record')} without a key`)
@@ -86,7 +89,7 @@ export async function latestRows(
 /** The log's order decides within a partition, and timestamps decide between partitions. */
 function latestQuery(parts: readonly string[], gaps: readonly Gap[]): string {
   const records = parts.map((query, index) => {
-    return `SELECT *, ${IDENTITY} AS key_identity, ${index} AS part, ${positionOf(index === 0 ? gaps : [])} AS log_position FROM (${query})`
+    return `SELECT *, ${IDENTITY} AS key_identity, ${index} AS part, ${positionOf(index === 0 ? gaps : [])} AS log_position FROM (SELECT *, ${COMPACT} AS compact_key FROM (${query}))`
   })
   const lastInPartition = `
     FROM (${records.join(' UNION ALL ')}) WHERE ${KEY} IS NOT NULL
@@ -113,7 +116,7 @@ async function countKeys(engine: Engine, records: string): Promise<Record<'keyle
   const [counts] = await engine.rowsOutsideTransaction(`
     SELECT sum(record_count) FILTER (key_identity IS NULL), count(key_identity) FILTER (is_spread) FROM (
       SELECT ${IDENTITY} AS key_identity, count(*) AS record_count, min(${PARTITION}) < max(${PARTITION}) AS is_spread
-      FROM (${records}) GROUP BY key_identity
+      FROM (SELECT *, ${COMPACT} AS compact_key FROM (${records})) GROUP BY key_identity
     )`)
   const [keylessCount = 0, spreadCount = 0] = counts!.map(Number)
   return { keylessCount, spreadCount }

@@ -44,6 +44,9 @@ for (const mode of ['append', 'upsert']) {
     await createTable(topic, { 'table.mode': mode })
     const equal = [
       ['{"a":1,"b":"\\",x"}', '{"b":"\\",x","a":1}'],
+      ['{"a": [1.0, "x y"], "b": null}', '{"a":[1,"x y"]}'],
+      ['[ 1,\t2 ]', '[1,2]'],
+      ['7.0', '7'],
       ['{"a":10}', '{"a":10.00}'],
       ['{"a":2}', '{"b":null,"c":null,"a":2.0,"d":null}'],
       ['{"a":{"b":null,"c":1}}', '{"a":{"c":1}}'],
@@ -53,6 +56,8 @@ for (const mode of ['append', 'upsert']) {
     const distinct = [
       ['{"a":"1.10"}', '{"a":"1.1"}'],
       ['1.10', '1.1'],
+      ['{user, 1}', '{user,1}'],
+      ['["a, 1.0"]', '["a,1"]'],
       ['{"a":"\\",\\"b\\":null"}', '{"a":"\\""}'],
       ['{"a":1}', '{"a":100}'],
     ]
