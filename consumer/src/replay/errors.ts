@@ -161,3 +161,10 @@ export function logDiverged(topicPartition: TopicPartition, offset: number): Str
     metadata: { reason: 'rewritten', offset: String(offset) },
   })
 }
+
+export function lostDeletions(source: TopicPartition, endOffset: number): StratalogError {
+  const message = `${source.topic}-${source.partition} has lost records before offset ${endOffset} that may have replaced or deleted a copied value`
+  return partitionError('OFFSET_OUT_OF_RANGE', source, message, {
+    hint: 'Read from a backup that has them, or accept that old values may be current with onDeleted "skip".',
+  })
+}

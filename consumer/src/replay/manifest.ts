@@ -129,3 +129,7 @@ export function wholeSplit(
 export function offsetText(offset: number): string {
   return String(offset).padStart(20, '0')
 }
+
+export function hasStartTime({ splits }: ReplayManifest): boolean {
+  return splits.some(({ period }) => period?.fromTimestampMs !== undefined)
+}

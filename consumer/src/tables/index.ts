@@ -1,8 +1,9 @@
 /** `@stratalog/consumer/tables`: converts topics to Iceberg tables, and to the same columns for SQL queries. */
 
-export { hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
+export { hasKeySchemaVersions, hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
 export { omissionError, settledBounds } from '../replay/omissions.ts'
 export { planSelectedRanges } from '../replay/plan.ts'
+export { schemasOf } from '../replay/schemas/source-schemas.ts'
 export { quoteIfNeeded } from '../replay/sinks/csv-encoder.ts'
 export type { Omission } from '../replay/source.ts'
 export { upsertColumns } from './columns/changes.ts'

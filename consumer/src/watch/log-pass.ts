@@ -2,7 +2,8 @@
 import { type Client, delay, isStratalogError, StratalogError, throwIfAborted } from '@stratalog/client'
 import { createConsumer } from '../consumer.ts'
 import type { ConsumerRecord } from '../consumer-record.ts'
-import { hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
+import { hasKeySchemaVersions, hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
+import { registrySchemas } from '../replay/schemas/source-schemas.ts'
 import type { Subscription } from '../subscription.ts'
 import { type KeyEntry, KeyMap, keyIdOf } from './key-map.ts'
 import type { WatchSettings } from './watch-options.ts'
@@ -101,7 +102,12 @@ export class LogPass<K, V> {
   async #assertNoOldValues(): Promise<void> {
     const { topic, allowsIncomplete } = this.#settings
     if (allowsIncomplete || (this.removedTombstones.size === 0 && !this.map.lacksFirstRecords)) return
-    if (!this.map.hasMovedKeys && !(await hasMovedKeys(this.#client, topic, this.signal))) return
+    const hasOldRecords =
+      this.map.hasMovedKeys ||
+      (await hasMovedKeys(this.#client, topic, this.signal)) ||
+      (this.removedTombstones.size > 0 &&
+        (await hasKeySchemaVersions(registrySchemas(this.#client.schemas), topic, this.signal)))
+    if (!hasOldRecords) return
     const hint = "See docs/keys.md#added-partitions, or accept such values with onIncomplete: 'ignore'."
     throw new StratalogError('INVALID_PARTITIONS', `in topic ${topic}, ${MOVED_KEYS_TEXT}`, { topic, hint })
   }

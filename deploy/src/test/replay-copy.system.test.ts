@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { clusterSource, replay, topicCopy } from '@stratalog/consumer'
+import { clusterSource, replay, topicCopy, watch } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TemporaryDirectory } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
 
 type Broker = Awaited<ReturnType<typeof startTestBroker>>
@@ -104,6 +104,86 @@ test('a topic that has grown is copied with its keys together, unless it has los
     await run('replay grown --into revived --partitions 2', 1),
     /grown-1 has lost records.*\nhint: .*--skip-deleted/,
   )
+})
+
+test('a cluster upgrade marks the topics that have grown', async () => {
+  using directory = new TemporaryDirectory()
+  const dataDir = directory.path
+  {
+    await using old = await startTestBroker({
+      dataDir,
+      topics: ['same', 'grown'],
+      dependencies: { featureLevelMax: 5 },
+    })
+    await using oldClient = createClient({ bootstrap: old.bootstrap })
+    await oldClient.admin.addPartitions('grown', 8)
+    assert.doesNotMatch(await run('topic describe grown', 0, old), /keys.moved +true/)
+  }
+  await using upgraded = await startTestBroker({ dataDir })
+  assert.match(await run('cluster upgrade', 0, upgraded), /from feature level 5 to 6/)
+  assert.match(await run('topic describe grown', 0, upgraded), /keys.moved +true/)
+  assert.doesNotMatch(await run('topic describe same', 0, upgraded), /keys.moved +true/)
+})
+
+/** Deletes a key of partition 0, and waits until compaction has removed its tombstone. */
+async function loseTombstone(topic: string, key: string): Promise<void> {
+  await send(topic, [[key, null, 0]])
+  const set = { 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0', 'delete.retention.ms': '0' }
+  await client.admin.alterTopicConfig(topic, { set })
+  await until(async () => {
+    await send(topic, [['filler', '1', 0]])
+    return !(await read(topic)).includes(`${key}=null`)
+  }, 'the tombstone is removed')
+}
+
+for (const topic of ['moved-keys', 'key-schemas']) {
+  test(`lost tombstones fail the readers and copies of a topic with ${topic}`, async () => {
+    await client.admin.createTopic({ name: topic, partitionCount: 2, configs: { 'cleanup.policy': 'compact' } })
+    await send(topic, [['k', 'old', 1]])
+    await loseTombstone(topic, 'k')
+    if (topic === 'moved-keys') await client.admin.alterTopicConfig(topic, { set: { 'keys.moved': 'true' } })
+    else for (const schema of [avro('id', 'n'), avro('id')]) await client.schemas.register(`${topic}-key`, schema)
+    await assert.rejects(watch(client, topic), { code: 'INVALID_PARTITIONS' })
+    assert.match(await run(`sql from"${topic}" --latest`, 6), /deleted keys/)
+    assert.match(await run(`replay ${topic} --into ${topic}-2`, 1), /has lost records/)
+    await run(`replay ${topic} --into ${topic}-3 --skip-deleted`)
+  })
+}
+
+test('an append fails if tombstones were removed before it read them', async () => {
+  using directory = new TemporaryDirectory()
+  await client.admin.createTopic({ name: 'erased', partitionCount: 1, configs: { 'cleanup.policy': 'compact' } })
+  await send('erased', [['k', 'old']])
+  const appends = [`--out ${directory.join('files')}`, `--into erased-2 --checkpoint ${directory.join('copy')}`]
+  for (const target of appends) await run(`replay erased ${target} --append`)
+  await loseTombstone('erased', 'k')
+  for (const target of appends) {
+    for (const _ of [1, 2]) assert.match(await run(`replay erased ${target} --append`, 1), /has lost records/)
+    await run(`replay erased ${target} --append --skip-deleted`)
+  }
+})
+
+test('a start time makes no superseded value current', async () => {
+  await client.admin.createTopic({ name: 'late', partitionCount: 1, configs: { 'cleanup.policy': 'compact' } })
+  await send('late', [
+    ['a', '1', 0, 1_700_200_000_000],
+    ['a', '2', 0, 1_700_000_000_000],
+    ['b', '1', 0, 1_700_000_000_000],
+  ])
+  for (const option of ['--from', '--after']) {
+    await run(`replay late ${option} @1700100000000 --into late${option}`)
+    assert.deepEqual(await read(`late${option}`), ['a="1"', 'a=null'])
+  }
+})
+
+test('a watch has one entry for the spellings of a JSON key', async () => {
+  await client.admin.createTopic({ name: 'spelled', partitionCount: 1 })
+  await send(
+    'spelled',
+    ['{"a": 1.0}', '{"a":1}', '2.0', '2'].map((key) => [key, key]),
+  )
+  await using keys = await watch(client, 'spelled')
+  assert.deepEqual([keys.size, String(keys.get('{"a": 1.0}'))], [2, '{"a":1}'])
 })
 
 test('an append finishes an interrupted copy first, and leaves the producer open', async () => {

@@ -86,7 +86,7 @@ async function createTopics({ client, directory, topicsOf }: Site, table: Source
 /** Waits until each table equals its source. That of a migrated source may have diverged instead. */
 function divergedTopics(site: Site, tables: SourceTable[], migrated: SourceTable[]): Promise<string[]> {
   return eventually(async () => {
-    await runTableWriter(site.client, { once: true, parallelism: 1 })
+    await runTableWriter(site.client, { once: true, onIncomplete: 'ignore', parallelism: 1 })
     const diverged: string[] = []
     for (const table of tables) {
       const source = (await site.query(table.select())).map((line) => parseVerbatim(line) as Row)

@@ -58,7 +58,7 @@ export async function readMerged(splits: readonly ReplaySplit[], sink: MergingSi
     const key = topicPartitionKey(split.topic, split.partition)
     if (splitsByKey.get(key)?.push(split) === undefined) splitsByKey.set(key, [split])
   }
-  const readPartition = partitionReaders(run, splitsByKey.size)
+  const readPartition = partitionReaders(run, splitsByKey.size, sink.tracksKeys)
   /** The cursor with the next record is last. */
   const queue: Cursor[] = []
   let pending: MergedRecord[] = []
@@ -110,6 +110,7 @@ function enqueue(queue: Cursor[], cursor: Cursor): void {
 function partitionReaders(
   { options, resolved, meter }: MergedRun,
   partitionCount: number,
+  tracksKeys: boolean,
 ): (splits: readonly ReplaySplit[]) => PartitionReader {
   const { filter = {}, signal, decode = true } = options
   const { readPolicy, bytesPerSecondMax } = resolved
@@ -119,6 +120,7 @@ function partitionReaders(
   const limiter = bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax))
   const loader = new SchemaLoader(options.source, options.schemaRegistry, signal)
   const { where, whereAny, headers, ...selection } = filter
+  if (tracksKeys) delete selection.fromTimestampMs
   return async function* (splits) {
     const decoder = new ReplayDecoder(loader, namesFields(filter))
     const findings: WhereFindings = { absentFields: undefined }
@@ -127,7 +129,15 @@ function partitionReaders(
     for (const split of splits) {
       const gaps: ReplayGap[] = []
       const onGap = (gap: ReplayGap): void => void gaps.push(gap)
-      const reader = readSplit(source, split, { ...readPolicy, prefetchBytes, filter: keyFilter, signal, onGap })
+      const { fromTimestampMs = -Infinity, ...end } = split.period ?? {}
+      const startMs = Math.max(fromTimestampMs, filter.fromTimestampMs ?? -Infinity)
+      const reader = readSplit(source, tracksKeys ? { ...split, period: end } : split, {
+        ...readPolicy,
+        prefetchBytes,
+        filter: keyFilter,
+        signal,
+        onGap,
+      })
       let excludedCount = 0
       const counts = () => {
         const { recordCount, filteredCount, missingCount, bytes: readBytes } = reader.stats
@@ -138,7 +148,7 @@ function partitionReaders(
       for await (const batch of reader) {
         const records: MergedRecord[] = []
         await decoder.forEach(batch, (record) => {
-          const isExcluded = matches?.(record) === false
+          const isExcluded = record.timestamp < startMs || matches?.(record) === false
           if (isExcluded) excludedCount++
           records.push({ record, split, isExcluded })
         })

@@ -9,7 +9,9 @@
 
 import { onAbort, throwIfAborted } from '@stratalog/client'
 import { InvariantError, type TopicPartition } from '@stratalog/proto'
-import type { ReplaySplit } from '../manifest.ts'
+import { lostDeletions } from '../errors.ts'
+import { TOMBSTONES_REMOVED } from '../gap.ts'
+import { hasStartTime, type ReplaySplit } from '../manifest.ts'
 import { encoderFactory, extensionOf, type FileForm, textCompressionOf } from '../sinks/file-format.ts'
 import { splitFilePath } from '../sinks/file-names.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
@@ -132,6 +134,8 @@ class ReplayRun {
   #form: FileForm | null = null
   /** See `PreparedRun.decode`. */
   #decode: boolean | undefined
+  /** Those with values that an earlier run has delivered, and those that the sink names. */
+  #topicsNeedingTombstones: ReadonlySet<string> = new Set()
 
   constructor(options: ReplayOptions, resolved: ResolvedReplayOptions) {
     const { sink, checkpointDir } = options
@@ -189,11 +193,16 @@ class ReplayRun {
       if (header.earlierSplit !== undefined) doneSplits.unshift(header.earlierSplit)
       await sink.open?.({ manifest, isResumed, doneSplits, options: this.#options })
     }
+    const { tracksKeys, topicsNeedingTombstones = [] } = sink as Partial<MergingSink>
+    const delivered =
+      header.earlier?.partitions.flatMap(({ topic, recordCount }) => (recordCount > 0 ? topic : [])) ?? []
+    if (this.#resolved.readPolicy.onDeleted !== 'skip')
+      this.#topicsNeedingTombstones = new Set([...delivered, ...topicsNeedingTombstones])
     const remaining = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
     const reportProgress = (): void => onProgress?.(meter.snapshot(performance.now()))
     const timer = setInterval(reportProgress, this.#resolved.progressIntervalMs)
     try {
-      if ((header.asked as { readonly isMerged?: true }).isMerged)
+      if ((header.asked as { readonly isMerged?: true }).isMerged || (tracksKeys && hasStartTime(manifest)))
         await this.#readMerged(manifest.splits, entries, meter)
       else await this.#read(remaining, resumedSplitCount > 0, meter)
     } finally {
@@ -286,8 +295,10 @@ class ReplayRun {
   }
 
   #recordFinishedSplit(result: SplitResult, sinkState: unknown, meter: ProgressMeter): void {
-    const { sink } = this.#options
-    if ('merged' in sink) (sink as MergingSink).checkGaps(result.gaps)
+    const loss = result.gaps.find(
+      ({ topic, detail }) => detail === TOMBSTONES_REMOVED && this.#topicsNeedingTombstones.has(topic),
+    )
+    if (loss !== undefined) throw lostDeletions(loss, loss.endOffset)
     const entry: JournalEntry = sinkState === undefined ? result : { ...result, sinkState }
     this.#directory?.append(entry)
     this.#results.set(result.splitId, result)

@@ -1,10 +1,10 @@
 /** Loads the schemas that a replay's records name. The registry is not accessed until a record names a schema. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type MissingSchema, type RecordSchema, SchemaCache, type SchemaKey } from '@stratalog/registry'
-import { connectSchemaRegistry, type SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { VersionOrders } from '../columnar/version-order.ts'
 import type { ReplaySource } from '../source.ts'
-import { registrySchemas, type SourceSchemas } from './source-schemas.ts'
+import { type SourceSchemas, schemasOf } from './source-schemas.ts'
 
 export type LoadedSchema = RecordSchema | MissingSchema
 
@@ -127,10 +127,7 @@ export class SchemaLoader {
 
   async #open(): Promise<{ readonly schemas: SourceSchemas; readonly cache: SchemaCache } | null> {
     if (this.#opened !== undefined) return this.#opened
-    const schemas =
-      this.#registry === undefined
-        ? ((await this.#source.schemas?.({ signal: this.#signal })) ?? null)
-        : registrySchemas(connectSchemaRegistry(this.#registry))
+    const schemas = await schemasOf(this.#source, this.#registry, this.#signal)
     this.#opened = schemas === null ? null : { schemas, cache: new SchemaCache(schemas) }
     return this.#opened
   }

@@ -1,7 +1,11 @@
 /** The schemas of a replay's source: those of a registry that is reachable, or of a registry's stored state. */
 import { fallbackOn, isStratalogError, mapConcurrently } from '@stratalog/proto'
 import type { CompatibilityLevel, SchemaResolver, SubjectVersion } from '@stratalog/registry'
-import type { SchemaRegistryClient } from '@stratalog/registry/client'
+import {
+  connectSchemaRegistry,
+  type SchemaRegistryClient,
+  type SchemaRegistryOptions,
+} from '@stratalog/registry/client'
 import type { RegistryState } from '@stratalog/registry/state'
 
 /** The optional methods let an export find the schema versions that its sample has missed. */
@@ -58,6 +62,16 @@ export function registrySchemas(registry: SchemaRegistryClient): SourceSchemas {
       ).flat()
     },
   }
+}
+
+/** @param registry replaces the source's own schemas. */
+export async function schemasOf(
+  source: { schemas?(options: { signal: AbortSignal | undefined }): Promise<SourceSchemas | null> },
+  registry: string | SchemaRegistryOptions | undefined,
+  signal: AbortSignal | undefined,
+): Promise<SourceSchemas | null> {
+  if (registry !== undefined) return registrySchemas(connectSchemaRegistry(registry))
+  return (await source.schemas?.({ signal })) ?? null
 }
 
 export type StoredSchemas = Required<Omit<SourceSchemas, 'client'>>

@@ -8,8 +8,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type RecordPart, type SchemaKey, type SubjectVersion, schemaKeyOf, subjectOf } from '@stratalog/registry'
-import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/registry/client'
-import { registrySchemas, type SourceSchemas } from '../schemas/source-schemas.ts'
+import type { SchemaRegistryClient } from '@stratalog/registry/client'
+import { registrySchemas, type SourceSchemas, schemasOf } from '../schemas/source-schemas.ts'
 import type { ReplaySource } from '../source.ts'
 import type { RecordSinkContext } from './sink.ts'
 
@@ -44,10 +44,8 @@ export class SchemaCopy {
     // The readers of both topics use the given registry.
     if (isGiven && source.kind === 'cluster' && manifest.clusterId === (await destination.clusterId({ signal })))
       return null
-    const schemas = isGiven
-      ? registrySchemas(connectSchemaRegistry(schemaRegistry))
-      : await source.schemas?.({ signal })
-    const copy = new SchemaCopy(schemas ?? null, target, signal)
+    const schemas = await schemasOf(source, schemaRegistry, signal)
+    const copy = new SchemaCopy(schemas, target, signal)
     copy.#isSourceUnknown = !schemas && source.kind === 'folder'
     for (const each of manifest.topics) {
       for (const part of PARTS) await copy.#copySubject(subjectOf(each.topic, part), subjectOf(topic, part))

@@ -5,7 +5,6 @@
 import type { LogRecord } from '@stratalog/proto/records'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { RecordFilter } from '../engine/record-filter.ts'
-import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { ReadPolicy } from '../read-options.ts'
 import type { ReplaySource } from '../source.ts'
@@ -69,7 +68,7 @@ export interface RecordSinkContext {
 export interface MergedRecord {
   readonly record: LogRecord
   readonly split: ReplaySplit
-  /** Whether the record fails the filter's conditions on values or headers. It has passed all others. */
+  /** Whether the record fails the filter's conditions on values or headers, or is too old. It has passed all others. */
   readonly isExcluded: boolean
 }
 
@@ -77,8 +76,10 @@ export interface MergedRecord {
 export interface MergingSink extends RecordSink {
   /** Whether it needs that order even without a filter. */
   readonly joinsPartitions: boolean
-  /** Called with the gaps of each split before it is checkpointed. */
-  checkGaps(gaps: readonly ReplayGap[]): void
+  /** Once it is open: whether it needs the records that are older than the start time, marked as excluded. */
+  readonly tracksKeys: boolean
+  /** Once it is open: the source topics in which a lost tombstone would leave an old value current. */
+  readonly topicsNeedingTombstones: ReadonlySet<string>
   /** Replaces `records`. */
   merged(records: readonly MergedRecord[]): Promise<void>
 }

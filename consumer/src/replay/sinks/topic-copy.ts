@@ -8,25 +8,19 @@
  * run, the idempotent producer prevents duplicates from retries.
  *
  * A filter on values or headers makes no old value current. It keeps tombstones, and in a compacted topic, a record that
- * it excludes deletes the key's earlier value.
+ * it or a start time excludes deletes the key's earlier value.
  *
  * The copy fails if another client writes to, deletes from or compacts the destination meanwhile.
  */
 import { delay } from '@stratalog/client'
-import {
-  checkOptions,
-  fallbackOn,
-  type OptionNames,
-  partitionForKey,
-  StratalogError,
-  type TopicPartition,
-} from '@stratalog/proto'
+import { checkOptions, fallbackOn, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
 import { crc32c, type LogRecord } from '@stratalog/proto/records'
 import { SCHEMA_ID_HEADERS } from '@stratalog/registry'
-import { partitionError } from '../errors.ts'
-import { type ReplayGap, TOMBSTONES_REMOVED } from '../gap.ts'
-import { type ReplaySplit, wholeSplit } from '../manifest.ts'
+import { hasKeySchemaVersions } from '../../moved-keys.ts'
+import { lostDeletions, partitionError } from '../errors.ts'
+import { hasStartTime, type ReplaySplit, wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
+import { schemasOf } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
 import { SchemaCopy } from './schema-copy.ts'
 import type { MergedRecord, MergingSink, RecordSink, RecordSinkContext } from './sink.ts'
@@ -104,6 +98,7 @@ class TopicCopy implements MergingSink {
   readonly kind = 'records'
   readonly name: string
   readonly joinsPartitions: boolean
+  readonly topicsNeedingTombstones = new Set<string>()
   readonly #options: TopicCopyOptions
   readonly #inFlight: Promise<void>[] = []
   /** The end offset of the acknowledged records, by destination partition. */
@@ -115,8 +110,6 @@ class TopicCopy implements MergingSink {
   readonly #writtenFingerprints = new Map<number, number[]>()
   /** The keys that have a value in the destination. Null unless it is compacted and the filter may exclude a later one. */
   #liveKeys: Set<string> | null = null
-  /** The source topics in which a lost tombstone would leave an old value current in the copy. */
-  readonly #needTombstones = new Set<string>()
   #schemas: SchemaCopy | null = null
   #partitionCount = 0
   #topicId = ''
@@ -153,7 +146,10 @@ class TopicCopy implements MergingSink {
       ((state.topicId ?? topicId) !== topicId || Object.keys(state.ends).length !== partitions.length)
     )
       throw changedDestination(topic, 0, `${topic} was re-created or has gained partitions since the last run`)
-    if ((filter?.where ?? filter?.whereAny ?? filter?.headers) !== undefined) {
+    if (
+      (filter?.where ?? filter?.whereAny ?? filter?.headers ?? filter?.fromTimestampMs) !== undefined ||
+      hasStartTime(manifest)
+    ) {
       const { configs, inheritedConfigs } = (await destination.settings?.({ topic, topicId }, { signal })) ?? {}
       if ({ ...inheritedConfigs, ...configs }['cleanup.policy']?.includes('compact')) this.#liveKeys = new Set()
     }
@@ -180,9 +176,8 @@ class TopicCopy implements MergingSink {
     this.#schemas = await SchemaCopy.open(context, this.#options)
   }
 
-  checkGaps(gaps: readonly ReplayGap[]): void {
-    const gap = gaps.find(({ topic, detail }) => detail === TOMBSTONES_REMOVED && this.#needTombstones.has(topic))
-    if (gap !== undefined) throw lostDeletions(gap, gap.endOffset)
+  get tracksKeys(): boolean {
+    return this.#liveKeys !== null
   }
 
   records(records: Iterable<LogRecord>, split: ReplaySplit): Promise<void> {
@@ -230,16 +225,21 @@ class TopicCopy implements MergingSink {
     return { topicId: this.#topicId, ends: Object.fromEntries(this.#ends) }
   }
 
-  /** The old value is in an earlier run's records, or in another partition if the topic's keys have moved. */
-  async #findTopicsNeedingTombstones({ manifest, doneSplits: [first], options }: RecordSinkContext): Promise<void> {
-    const isAppend = first !== undefined && manifest.splits.every(({ id }) => id !== first.splitId)
+  /** The old value is in another partition, or has an earlier key schema. The copy's log would not show the loss. */
+  async #findTopicsNeedingTombstones({ manifest, options }: RecordSinkContext): Promise<void> {
+    const { signal } = this.#options
+    const schemas = options.decode === false ? null : await schemasOf(options.source, options.schemaRegistry, signal)
     for (const { topic, topicId, partitions } of manifest.topics) {
-      const settings = options.source.settings?.({ topic, topicId }, { signal: this.#options.signal })
-      const hasMovedKeys =
-        (await settings?.catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null)))?.configs['keys.moved'] === 'true'
-      if (isAppend || (hasMovedKeys && this.joinsPartitions)) this.#needTombstones.add(topic)
+      const settings = await options.source
+        .settings?.({ topic, topicId }, { signal })
+        .catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null))
+      const configs = { ...settings?.inheritedConfigs, ...settings?.configs }
+      const hasMovedKeys = configs['keys.moved'] === 'true'
+      if (hasMovedKeys || (await hasKeySchemaVersions(schemas, topic, signal))) this.topicsNeedingTombstones.add(topic)
+      const isKeyed =
+        this.joinsPartitions || configs['cleanup.policy']?.includes('compact') || configs['table.mode'] === 'upsert'
       const cut = partitions.find(({ startOffset }) => startOffset > 0)
-      if (cut !== undefined && manifest.from === 'earliest' && this.#needTombstones.has(topic))
+      if (cut !== undefined && manifest.from === 'earliest' && hasMovedKeys && isKeyed)
         throw lostDeletions({ topic, partition: cut.partition }, cut.startOffset)
     }
   }
@@ -301,13 +301,6 @@ function fingerprintOf({ key, value, timestamp }: LogRecord): number {
 function notEmpty(topic: string, partition: number): StratalogError {
   return partitionError('OUTPUT_EXISTS', { topic, partition }, `${topic}-${partition} already has records`, {
     hint: 'Copy into a topic that is empty, or resume the copy that began there.',
-  })
-}
-
-function lostDeletions(source: TopicPartition, endOffset: number): StratalogError {
-  const message = `${source.topic}-${source.partition} has lost records before offset ${endOffset} that may have replaced or deleted a copied value`
-  return partitionError('OFFSET_OUT_OF_RANGE', source, message, {
-    hint: 'Copy from a backup that has them, or accept that old values may be current with onDeleted "skip".',
   })
 }
 

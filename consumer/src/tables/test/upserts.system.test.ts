@@ -40,7 +40,13 @@ async function send(topic: string, values: Record<string, object | null>): Promi
 
 /** Brings the table up to date, and returns its rows. */
 async function written(topic: string): Promise<string[]> {
-  await runTableWriter(client, { topics: [topic], once: true, parallelism: 1, onEvent: (event) => events.push(event) })
+  await runTableWriter(client, {
+    topics: [topic],
+    once: true,
+    onIncomplete: 'ignore',
+    parallelism: 1,
+    onEvent: (event) => events.push(event),
+  })
   const { bucket, url } = parseTableLocation(directory.join(topic))
   return (await readTable({ store: openStore(bucket), url })).map((row) => `${row['_key']}=${row['n']}`).sort()
 }
@@ -95,4 +101,5 @@ test('an unchanged value that follows a lost update makes the table diverge', as
   await send('lost', { a: { op: 'u', after: { n: '__debezium_unavailable_value' } } })
   assert.deepEqual(await written('lost'), ['a=first'])
   assert.ok(events.some((event) => event.type === 'diverged' && event.topic === 'lost'))
+  await assert.rejects(runTableWriter(client, { topics: ['lost'], once: true, parallelism: 1 }), /has diverged/)
 })

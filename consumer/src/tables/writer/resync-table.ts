@@ -70,7 +70,7 @@ export async function resyncTable(client: Client, topic: string, options: Resync
   const table = openTableContext(parseTableLocation(info.location), () => Number.POSITIVE_INFINITY)
   /** A running writer may overtake this one, and do the same work. */
   const catchUp = async (): Promise<{ head: TableHead; error: StratalogError | null }> => {
-    const run = runTableWriter(client, { ...writerOptions, topics: [topic], once: true })
+    const run = runTableWriter(client, { ...writerOptions, topics: [topic], once: true, onIncomplete: 'ignore' })
     const error = await run.then(() => null, asStratalogError)
     const head = await loadHead(table.store)
     if (head === null) throw error ?? new StratalogError('TABLE_NOT_FOUND', `there is no table at ${table.url}`)

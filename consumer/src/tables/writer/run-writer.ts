@@ -1,6 +1,7 @@
 /** A table writer: it learns from the brokers which tables it owns, and keeps those current. */
 import { type Client, delay, throwIfAborted } from '@stratalog/client'
-import { asStratalogError, type StratalogError } from '@stratalog/proto'
+import { asStratalogError, StratalogError } from '@stratalog/proto'
+import type { TableEvent } from './table-events.ts'
 import type { TableJobs } from './table-jobs.ts'
 import { checkWriterOptions, type TableWriterOptions, type WriterSettings } from './writer-options.ts'
 
@@ -11,7 +12,8 @@ const LEAVE_TIMEOUT_MS = 1000
  * Keeps the Iceberg tables of topics current until the signal aborts. Failures are reported as events, and retried.
  *
  * Errors: INVALID_CONFIG; UNSUPPORTED_FORMAT if an optional package is missing; a permanent error of the first request,
- * such as GROUP_AUTHORIZATION_FAILED. With `once`, also CANCELLED and the first error of any table.
+ * such as GROUP_AUTHORIZATION_FAILED. With `once`, also CANCELLED, the first error of any table, and TABLE_MISMATCH
+ * for a diverged one.
  */
 export async function runTableWriter(client: Client, options: TableWriterOptions = {}): Promise<void> {
   const settings = checkWriterOptions(options)
@@ -29,9 +31,18 @@ async function runOnce(client: Client, settings: WriterSettings): Promise<void> 
   await leave(client, writerName)
   if (rejected[0] !== undefined) throw rejected[0].error
   if (tables.length === 0) return
-  await using jobs = await openJobs(client, settings)
+  const divergences: (TableEvent & { readonly type: 'diverged' })[] = []
+  const onEvent = (event: TableEvent): void => {
+    if (event.type === 'diverged') divergences.push(event)
+    settings.onEvent(event)
+  }
+  await using jobs = await openJobs(client, { ...settings, onEvent })
   await jobs.runOnce(tables, signal)
   throwIfAborted(signal)
+  if (divergences[0] === undefined || settings.onIncomplete === 'ignore') return
+  const { topic, reason } = divergences[0]
+  const hint = "Repair it with `stratalog table resync`, or accept its rows with onIncomplete: 'ignore'."
+  throw new StratalogError('TABLE_MISMATCH', `the table of ${topic} has diverged: ${reason}`, { topic, hint })
 }
 
 async function runUntilAborted(client: Client, settings: WriterSettings): Promise<void> {

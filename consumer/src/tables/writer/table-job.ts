@@ -14,12 +14,14 @@ import { openTableContext } from './table-context.ts'
 import type { TableEvent } from './table-events.ts'
 import { TableSync } from './table-sync.ts'
 import { clusterLog } from './topic-log.ts'
+import type { WriterSettings } from './writer-options.ts'
 
 export interface TableJobParts {
   readonly client: Client
   readonly pool: FilePool
   readonly catalog: CatalogClient | null
   readonly limits: RoundLimits
+  readonly schemaRegistry?: WriterSettings['schemaRegistry']
   readonly onEvent: (event: TableEvent) => void
 }
 
@@ -59,7 +61,7 @@ export class TableJob {
   #swept = { version: 0, atMs: Number.NEGATIVE_INFINITY }
 
   /** Errors: INVALID_CONFIG if the location is invalid. */
-  constructor(assignment: TableAssignment, { client, pool, catalog, limits, onEvent }: TableJobParts) {
+  constructor(assignment: TableAssignment, { client, pool, catalog, limits, schemaRegistry, onEvent }: TableJobParts) {
     const { signal } = this.#controller
     const location = parseTableLocation(assignment.location)
     const table = openTableContext(location, () => this.assignment.snapshotRetentionMs)
@@ -71,7 +73,7 @@ export class TableJob {
     this.#sync = new TableSync({
       topic: { topic: assignment.topic, topicId: assignment.topicId },
       table,
-      log: clusterLog(client, () => this.assignment, signal),
+      log: clusterLog(client, () => this.assignment, signal, schemaRegistry),
       limits,
       declaredFields: () => this.assignment.fields,
       settings: () => this.assignment,

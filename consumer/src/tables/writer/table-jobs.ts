@@ -32,7 +32,14 @@ export class TableJobs implements AsyncDisposable {
     pool.warmUp()
     this.#name = name
     const limits = { taskCount: parallelism, taskBytes: TASK_BYTES }
-    this.#parts = { client, pool, catalog: catalog ? new CatalogClient(catalog) : null, limits, onEvent }
+    this.#parts = {
+      client,
+      pool,
+      catalog: catalog ? new CatalogClient(catalog) : null,
+      limits,
+      schemaRegistry,
+      onEvent,
+    }
   }
 
   /** Errors: UNSUPPORTED_FORMAT if a package is missing or Node is too old; INVALID_CONFIG for the registry. */

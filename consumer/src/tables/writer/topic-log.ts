@@ -2,11 +2,13 @@
 import type { Client } from '@stratalog/client'
 import type { TopicIdentity } from '@stratalog/iceberg'
 import type { StratalogError } from '@stratalog/proto'
-import { hasMovedKeys } from '../../moved-keys.ts'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import { hasKeySchemaVersions, hasMovedKeys } from '../../moved-keys.ts'
 import type { ComparedLog } from '../../replay/ancestry/compare-log.ts'
 import { sourceLog } from '../../replay/ancestry/source-log.ts'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
 import type { OffsetRange } from '../../replay/gap.ts'
+import { schemasOf } from '../../replay/schemas/source-schemas.ts'
 
 export interface PartitionEnd {
   readonly logStartOffset: number
@@ -36,7 +38,7 @@ export interface TopicLog {
   measure(ranges: readonly PartitionRange[]): Promise<(RangeInfo | StratalogError)[]>
   /** Gives access to the batches up to the stable end. Its reads verify the topic's id, and throw their errors. */
   content(partition: number, end: PartitionEnd): ComparedLog
-  /** Whether partitions were added. Absent if that is unknown. */
+  /** Whether partitions were added, or the key schema has changed. Absent if that is unknown. */
   readonly hasMovedKeys?: () => Promise<boolean>
 }
 
@@ -48,6 +50,7 @@ export function clusterLog(
   client: Client,
   currentTopic: () => TopicIdentity & { readonly partitionCount: number },
   signal: AbortSignal | undefined,
+  schemaRegistry?: string | SchemaRegistryOptions,
 ): TopicLog {
   const { admin } = client
   const source = clusterSource(client, { readFrom: 'leader', retryTimeoutMs: TIMEOUT_MS })
@@ -75,7 +78,11 @@ export function clusterLog(
         return error ?? { bytes, firstEpoch: splits[0]?.leaderEpoch ?? 0 }
       })
     },
-    hasMovedKeys: () => hasMovedKeys(client, currentTopic().topic, signal),
+    async hasMovedKeys() {
+      const { topic } = currentTopic()
+      if (await hasMovedKeys(client, topic, signal)) return true
+      return await hasKeySchemaVersions(await schemasOf(source, schemaRegistry, signal), topic, signal)
+    },
     content(partition, { logStartOffset: startOffset, stableEnd: endOffset }) {
       const { topic, topicId } = currentTopic()
       return sourceLog(source, { topic, topicId, partition, startOffset, endOffset }, signal)

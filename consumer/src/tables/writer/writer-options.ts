@@ -1,6 +1,6 @@
 /** The options of a table writer. */
 import { availableParallelism, hostname } from 'node:os'
-import { checkedInteger } from '@stratalog/client'
+import { checkedChoice, checkedInteger } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import { type CatalogOptions, checkCatalogOptions } from '../catalog/catalog-options.ts'
@@ -18,6 +18,8 @@ export interface TableWriterOptions {
   readonly parallelism?: number | undefined
   /** Brings the tables up to date and returns, whichever writer owns them. Default false. */
   readonly once?: boolean | undefined
+  /** With `once`, a diverged table fails the run after its commit, unless this is `ignore`. */
+  readonly onIncomplete?: 'fail' | 'ignore' | undefined
   /** Replaces the cluster's own schema registry. */
   readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
   /** The Iceberg REST catalog in which tables with `table.catalog` are kept current. */
@@ -32,6 +34,7 @@ export interface WriterSettings extends Pick<TableWriterOptions, 'schemaRegistry
   readonly name: string
   readonly parallelism: number
   readonly once: boolean
+  readonly onIncomplete: 'fail' | 'ignore'
   readonly onEvent: (event: TableEvent) => void
 }
 
@@ -40,6 +43,7 @@ const OPTION_NAMES: OptionNames<TableWriterOptions> = {
   name: true,
   parallelism: true,
   once: true,
+  onIncomplete: true,
   schemaRegistry: true,
   catalog: true,
   onEvent: true,
@@ -54,5 +58,6 @@ export function checkWriterOptions(options: TableWriterOptions): WriterSettings 
   const parallelism = checkedInteger('parallelism', options.parallelism, range)
   const { schemaRegistry, catalog, signal } = options
   if (catalog !== undefined) checkCatalogOptions(catalog)
-  return { topics, name, parallelism, once, onEvent, schemaRegistry, catalog, signal }
+  const onIncomplete = checkedChoice('onIncomplete', options.onIncomplete, ['fail', 'ignore'] as const, 'fail')
+  return { topics, name, parallelism, once, onIncomplete, onEvent, schemaRegistry, catalog, signal }
 }

@@ -92,7 +92,7 @@ export const READ_FLAGS = {
   skipCorrupt: toggle('--skip-corrupt', 'skip and report corrupt batches instead of failing', { skipCorrupt: true }),
   skipDeleted: toggle(
     '--skip-deleted',
-    'skip and report records deleted since planning, or since the last append, instead of failing',
+    'skip and report records deleted since planning or the last append, and accept lost tombstones',
     { onDeleted: 'skip' },
   ),
 }

@@ -280,6 +280,7 @@ async function withLog(
       allowsIncomplete: options.allowIncomplete === true,
       source,
       client,
+      schemaRegistry,
       pools: { inProcess, threads },
     }),
   )

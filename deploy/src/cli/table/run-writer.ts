@@ -38,6 +38,8 @@ export async function runWriter(topics: readonly string[], options: RunOptions):
       name,
       parallelism,
       once,
+      // The log collects the diverged tables, together with other losses.
+      onIncomplete: 'ignore',
       schemaRegistry,
       catalog: resolveCatalog(options),
       signal,

@@ -1,6 +1,6 @@
 /** What the readers of topics share during one run. */
 import type { Client } from '@stratalog/client'
-import type { ReplaySource } from '@stratalog/consumer'
+import type { ReplayOptions, ReplaySource } from '@stratalog/consumer'
 import type { FilePool } from '@stratalog/consumer/tables'
 import type { TableSettings } from '@stratalog/proto'
 import type { Engine } from '../engine.ts'
@@ -22,6 +22,7 @@ export interface LogContext extends ReadContext {
   readonly source: ReplaySource
   /** Null unless the source is a cluster. */
   readonly client: Client | null
+  readonly schemaRegistry?: ReplayOptions['schemaRegistry']
   /** The pools convert records to Parquet files. Small reads use `inProcess`, because a thread takes time to start. */
   readonly pools: { readonly inProcess: FilePool; readonly threads: FilePool }
   readonly parallelism: number

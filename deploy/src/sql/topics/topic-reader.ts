@@ -10,12 +10,14 @@ import {
   DiskKeyCache,
   EMPTY_VIEW,
   type FileOrigin,
+  hasKeySchemaVersions,
   hasMovedKeys,
   type Omission,
   omissionError,
   planRound,
   randomId,
   runRowTask,
+  schemasOf,
   settledBounds,
   TASK_RECORD_COUNT,
   type TableView,
@@ -175,7 +177,7 @@ class TopicReader {
       cutPartitions: this.#cutPartitions,
       keyTypes: log.keyTypes,
       lacksTombstones,
-      hasMovedKeys: lacksTombstones && (await hasAddedPartitions(tail.name, context)),
+      hasMovedKeys: lacksTombstones && (await mayHaveOldRecords(tail.name, context)),
     }
     return this.#withoutExpired(await latestRows(context.engine, data, queries, history))
   }
@@ -341,7 +343,7 @@ async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogCon
         isCaughtUp: unfinished.length === 0,
         gaps: base?.checkpoint.gaps ?? [],
         logRanges,
-        hasMovedKeys: () => hasAddedPartitions(tail.name, context),
+        hasMovedKeys: () => mayHaveOldRecords(tail.name, context),
       })
       view = applied.view
       columns = applied.encoded.columns
@@ -361,7 +363,11 @@ async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogCon
   }
 }
 
-async function hasAddedPartitions(name: string, { client, source, signal }: LogContext): Promise<boolean> {
+async function mayHaveOldRecords(
+  name: string,
+  { client, source, schemaRegistry, signal }: LogContext,
+): Promise<boolean> {
+  if (await hasKeySchemaVersions(await schemasOf(source, schemaRegistry, signal), name, signal)) return true
   if (client !== null) return await hasMovedKeys(client, name, signal)
   const settings = await source.settings?.(await source.topic(name, { signal }), { signal })
   return settings?.configs['keys.moved'] === 'true'

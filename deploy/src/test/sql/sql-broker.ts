@@ -58,7 +58,7 @@ export class SqlBroker implements AsyncDisposable {
   }
 
   syncTable(topic: string): Promise<void> {
-    return runTableWriter(this.client, { topics: [topic], once: true, parallelism: 1 })
+    return runTableWriter(this.client, { topics: [topic], once: true, onIncomplete: 'ignore', parallelism: 1 })
   }
 
   run(...args: string[]): Promise<CommandResult> {

@@ -54,7 +54,7 @@ export class TableFixture implements AsyncDisposable {
   async write(...topics: string[]): Promise<TableGap[]> {
     const gaps: TableGap[] = []
     const onEvent = (event: TableEvent): void => void (event.type === 'gap' && gaps.push(event.gap))
-    await runTableWriter(this.client, { topics, once: true, parallelism: 1, onEvent })
+    await runTableWriter(this.client, { topics, once: true, onIncomplete: 'ignore', parallelism: 1, onEvent })
     return gaps
   }
 
