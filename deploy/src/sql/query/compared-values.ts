@@ -6,12 +6,21 @@ const ORDERING_FUNCTION =
 /** Their result is a number or a boolean, or the user has chosen its type. */
 const CONVERTING_CLASSES = ['CAST', 'COMPARISON', 'BETWEEN', 'CONJUNCTION', 'COLLATE']
 const CONVERTING =
-  /^(?:count|approx_count_distinct|len|length|typeof|hash|!?~~\*?|OPERATOR_IS_(?:NOT_)?NULL|COMPARE_(?:NOT_)?IN)$/
+  /^(?:count|approx_count_distinct|len|length|typeof|hash|(?:try_)?strptime|!?~~\*?|OPERATOR_IS_(?:NOT_)?NULL|COMPARE_(?:NOT_)?IN)$/
 
 export interface ComparedValue {
   readonly expression: SyntaxNode
   /** Whether it is compared with a number, to whose type DuckDB casts it. */
   readonly isBesideNumber: boolean
+  /** Set if it is compared with the other operands of this node, and not with its own values in other rows. */
+  readonly comparison?: SyntaxNode | undefined
+  readonly limits: readonly TextLimit[]
+}
+
+/** A string constant in a comparison. The operator gives the result of that comparison, or its negation. */
+export interface TextLimit {
+  readonly operator: '>' | '>='
+  readonly text: string
 }
 
 /** Returns the operands of orderings, without those under a cast. An alias counts as the expression that it names. */
@@ -26,6 +35,9 @@ export function comparedValues(query: SyntaxNode): ComparedValue[] {
   return nodes.flatMap((node) => {
     const operands = operandsOf(node)
     const isBesideNumber = operands.some(({ value }) => typeof value?.value === 'number')
+    const comparison = /^(?:COMPARISON|BETWEEN|least|greatest)$/.test(node.function_name ?? node.class!)
+      ? node
+      : undefined
     const found = new Set(operands)
     const values: ComparedValue[] = []
     for (const expression of found) {
@@ -37,11 +49,18 @@ export function comparedValues(query: SyntaxNode): ComparedValue[] {
       const name = expression.column_names?.at(-1)?.toLowerCase() ?? ''
       const definitions = (named.get(name) ?? []).filter((each) => !allNodes(each).includes(expression))
       if (!definitions.some((definition) => hidesColumn(definition, node, nodes)))
-        values.push({ expression, isBesideNumber })
+        values.push({ expression, isBesideNumber, comparison, limits: limitsOf(node) })
       for (const inner of [...definitions, ...innerValuesOf(expression)]) found.add(inner)
     }
     return values
   })
+}
+
+function limitsOf({ type, left, right, lower, upper }: SyntaxNode): TextLimit[] {
+  const limit = (operand: SyntaxNode | undefined, isStrict: boolean): TextLimit[] =>
+    typeof operand?.value?.value === 'string' ? [{ operator: isStrict ? '>' : '>=', text: operand.value.value }] : []
+  const isStrict = /(?:GREATERTHAN|LESSTHANOREQUALTO)$/.test(String(type))
+  return [...limit(right, isStrict), ...limit(left, !isStrict), ...limit(lower, false), ...limit(upper, true)]
 }
 
 /** Whether an expression is a reference to a column or a nested field of this name, or a star that includes it. */

@@ -6,6 +6,7 @@ import { type Engine, queryFailed, quoteName, quoteText } from '../engine.ts'
 import { type ComparedValue, comparedValues, pathOf, refersTo } from '../query/compared-values.ts'
 import type { Statement } from '../query/statements.ts'
 import { allNodes, type SyntaxNode } from '../query/syntax-tree.ts'
+import { checkTimeOrder } from './time-order.ts'
 import type { TopicData } from './topic-data.ts'
 
 /** The number of values that show whether a path into a JSON column has numbers. */
@@ -29,7 +30,8 @@ export class ColumnChecks {
   }
 
   /** Checks the columns that a script may also have copied to a table of its own. Errors: QUERY_FAILED. */
-  checkOrder(topic: string, { fields, notes }: TableColumns): void {
+  async checkOrder(topic: string, data: TopicData): Promise<void> {
+    const { fields, notes } = data.columns
     const holdsNumbers = (id: number, type: IcebergType): boolean => {
       if (typeof type === 'string') return notes[id]?.type?.hasNumbers === true
       if (type.type === 'list') return holdsNumbers(type['element-id'], type.element)
@@ -41,6 +43,11 @@ export class ColumnChecks {
       const isCompared = this.#compared?.some(({ expression }) => refersTo(expression, name))
       if (isCompared ?? (this.#isNamed(name) && !hasCast)) throw textOrderError(topic, quoteName(name), 'column')
     }
+    const named = (hasCast ? [] : [...new Set(this.#names)]).map((name) => ({
+      expression: { column_names: [name] },
+      limits: [],
+    }))
+    await checkTimeOrder(this.#engine, topic, data, this.#compared ?? named)
   }
 
   /** Checks a topic whose view exists. Errors: QUERY_FAILED. */

@@ -64,7 +64,7 @@ export class TopicViews {
   /** Errors: QUERY_FAILED if the statement would get a wrong result from a column. */
   async check(checks: ColumnChecks): Promise<void> {
     for (const [topic, data] of this.current) await checks.checkView(topic, data)
-    for (const [topic, { columns }] of [...this.current, ...this.#copied]) checks.checkOrder(topic, columns)
+    for (const [topic, data] of [...this.current, ...this.#copied]) await checks.checkOrder(topic, data)
   }
 
   /** Creates the views again after a rollback. */

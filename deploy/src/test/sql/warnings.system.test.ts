@@ -96,6 +96,43 @@ test('numbers are not compared as text', async () => {
   }
 })
 
+test('times are compared as text only if that gives their order', async () => {
+  const values = [
+    { n: 1, t: '2020-01-01T12:34:00+05:00', utc: '2020-01-01T07:34:00.000Z', east: '2020-01-01T12:00:00+05:00' },
+    { n: 2, t: '2020-01-01T09:34:00+00:00', utc: '2020-01-01T09:34:00.500Z', east: '2020-01-01T14:00:00+05:00' },
+  ]
+  await sql.createTopic(
+    'visits',
+    values.map((value) => ({ value: { ...value, item: { t: value.t } } })),
+  )
+  for (const query of [
+    'select max(t) from visits',
+    'select v.t as seen from visits v order by seen',
+    "from visits where t > '2020-01-01T09:00:00Z'",
+    "from visits where east between '2020-01-01T06:00:00Z' and '2020-01-01T08:00:00Z'",
+    "from visits where '2020-01-01T09:34:00Z' <= utc",
+    "from visits where utc > '2020-01-01 09:00:00'",
+    'from visits where east < utc',
+    "select min(item->>'t') from visits",
+    'summarize visits',
+    'pivot visits on n using max(t)',
+    'create table copied as from visits; select max(t) from copied',
+  ]) {
+    await assertFails(query, /of visits is text, so times such as .*\nhint: .*::timestamptz/)
+  }
+  for (const [query, expected] of [
+    ['select arg_max(n, t::timestamptz) from visits', [2]],
+    ["select n from visits where t::timestamptz > '2020-01-01T09:00:00Z'", [2]],
+    ["select arg_max(n, (item->>'t')::timestamptz) from visits", [2]],
+    ['select arg_max(n, t::text) from visits', [1]],
+    ['select n from visits order by east desc, utc', [2, 1]],
+    ["select n from visits where utc >= '2020-01-01T07:34:00' and utc < '2020-01-01T09:00:00Z'", [1]],
+    ["select n from visits where east >= '2020-01-01' order by n", [1, 2]],
+  ] as const) {
+    assert.deepEqual(await sql.column(query), expected, query)
+  }
+})
+
 test('a name that may mean two fields is an error', async () => {
   await sql.createTopic('cases', [{ value: { Id: 1, id: 2, _offset: 7, _partition: 8 } }])
   await assertFails('select id from cases', /column id of cases is ambiguous.*\nhint: .*"id_".*"Id"/)
