@@ -22,6 +22,8 @@ export interface SavedSchemas {
   readonly source: Pick<BackupManifest, 'clusterId' | 'foundingId'>
   /** Whether the source may have issued further ids after it last saved the registry, as with tiered history. */
   readonly hasUnsavedIds: boolean
+  /** Whether a backup was taken without its registry, so that only its records show the ids to reserve. */
+  readonly lacksRegistry: boolean
 }
 
 export interface PlannedSchemas extends SavedSchemas {
@@ -62,12 +64,18 @@ export function planSchemas(saved: SavedSchemas, subjects: ReadonlySet<string> |
  * Errors: SCHEMA_REQUEST_REJECTED if the target uses a selected id or version for another schema.
  * @param target is modified, and then equals the registry after the restore.
  * @param skipsIds whether to reserve ids above the saved ones.
+ * @param usedId the ids up to this one are reserved too.
  */
-export function schemaChanges(plan: PlannedSchemas, target: RegistryState, skipsIds: boolean): SchemaChanges {
+export function schemaChanges(
+  plan: PlannedSchemas,
+  target: RegistryState,
+  skipsIds: boolean,
+  usedId: number,
+): SchemaChanges {
   const { current, selected, deleted, subjects } = plan
   const kept = keptNames(selected, target)
-  const lastId = Math.min(INT32_MAX, current.sequence.lastId + RECOVERY_ID_GAP)
-  const reservation: RegistryEntry[] = skipsIds ? [{ kind: 'sequence', value: { lastId, recoveryCount: 0 } }] : []
+  const lastId = skipsIds ? Math.min(INT32_MAX, current.sequence.lastId + RECOVERY_ID_GAP) : usedId
+  const reservation: RegistryEntry[] = lastId > 0 ? [{ kind: 'sequence', value: { lastId, recoveryCount: 0 } }] : []
   const entries = addEntries(target, [...reservation, ...selected.entries()])
   for (const state of deleted) {
     for (const version of versionsOf(state, subjects)) entries.push(...addDeletedSchema(target, state, version))

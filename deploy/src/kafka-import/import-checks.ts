@@ -7,7 +7,7 @@ import type { SchemaKey } from '@stratalog/registry'
 import { RegistryCopy } from '@stratalog/registry/state'
 import { formatNames } from '../backup/backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
-import { schemaKeysOf } from '../backup/parts/restore-schemas.ts'
+import { LIKELY_ID_MAX, schemaKeysOf } from '../backup/parts/restore-schemas.ts'
 import { catchUpWithCluster } from '../backup/registry-copies.ts'
 import { TIERING_KEY } from '../backup/tiering-settings.ts'
 import type { ImportContext, PlannedImport, TargetTopic } from './import-plan.ts'
@@ -154,8 +154,7 @@ function groupsOf(groups: readonly SourceGroup[], type: string): string[] {
 const SAMPLE_BYTES = 64 * 1024
 /** A last sample begins this many offsets before the end, where transaction markers may be. */
 const TAIL_OFFSET_COUNT = 100
-/** Binary keys and values may begin like a schema id, but rarely like a low one, or in many records. */
-const LIKELY_ID_MAX = 2 ** 24
+/** Binary keys and values may begin like a schema id, but rarely in many records. */
 const LIKELY_SHARE_MIN = 0.01
 
 /**

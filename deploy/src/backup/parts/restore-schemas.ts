@@ -30,6 +30,8 @@ const VALIDATION_KEYS = [
   ['key', 'schema.key.validation'],
   ['value', 'schema.validation'],
 ] as const
+/** Binary keys and values may begin like a schema id, but rarely like a low one. */
+export const LIKELY_ID_MAX: number = 2 ** 24
 const CONFLICT_HINT = 'restore into a cluster with an empty registry'
 
 /**
@@ -42,7 +44,7 @@ export async function readSavedSchemas(
   isRequired: boolean,
 ): Promise<SavedSchemas> {
   const { manifest, reader, isTiered } = source
-  const { schemas, deletedSchemas = [] } = manifest
+  const { schemas, deletedSchemas = [], hasAllSchemas = schemas !== undefined } = manifest
   const saved = { current: new RegistryState(), deleted: [] as RegistryState[] }
   try {
     if (schemas !== undefined) saved.current = await readSavedRegistry(reader, schemas)
@@ -52,7 +54,12 @@ export async function readSavedSchemas(
     if (isRequired)
       throw corruptBackupError(error.message, 'use another copy, or restore everything else with --no-schemas')
   }
-  return { ...saved, source: manifest, hasUnsavedIds: isTiered && schemas !== undefined }
+  return {
+    ...saved,
+    source: manifest,
+    hasUnsavedIds: isTiered && schemas !== undefined,
+    lacksRegistry: !isTiered && !hasAllSchemas,
+  }
 }
 
 /**
@@ -65,7 +72,7 @@ export async function checkSchemas(run: RestoreRun): Promise<void> {
 }
 
 /**
- * The records are read only if the registries would differ in some id.
+ * The records are read only if the registries would differ in some id, or if the backup lacks its registry.
  * @returns the registry as it will be after the restore; null if there was no need to read it.
  */
 async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<RegistryState | null> {
@@ -79,10 +86,11 @@ async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<Re
   const copy = new RegistryCopy()
   await catchUpWithCluster(client, copy, signal).catch(rethrowWithHint)
   let kept: readonly string[] = []
+  let usedId = 0
   const apply = (schemas: PlannedSchemas): RegistryState => {
     const target = RegistryState.of(copy.state.entries())
     try {
-      const changes = schemaChanges(schemas, target, isOther && planned.hasUnsavedIds)
+      const changes = schemaChanges(schemas, target, isOther && planned.hasUnsavedIds, usedId)
       plan.schemas = schemas
       run.schemaEntries = changes.entries
       kept = changes.kept
@@ -102,8 +110,13 @@ async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<Re
     ),
   ]
   const candidates = new Set(wrongIds())
-  if (candidates.size > 0) {
-    const topicsById = await findUsedIds(run, saved, candidates)
+  const reservesUsedIds = isOther && planned.lacksRegistry
+  if (candidates.size > 0 || reservesUsedIds) {
+    const { topicsById, lastId } = await findUsedIds(run, saved, candidates)
+    if (reservesUsedIds) {
+      usedId = lastId
+      target = apply(planned)
+    }
     if (wantsSchemas && planned.subjects !== null) {
       const used = unmatchedVersions(planned, target).flatMap(({ id, subject }) => (topicsById.has(id) ? subject : []))
       target = apply(planSchemas(planned, new Set([...planned.subjects, ...used])))
@@ -125,19 +138,22 @@ export function schemaKeysOf(record: Pick<LogRecord, 'key' | 'value' | 'headers'
   return (['key', 'value'] as const).flatMap((part) => schemaKeyOf(record[part], record.headers, part) ?? [])
 }
 
-/** Returns a topic for each of the `ids` that the planned records and delayed jobs name. */
+/** Returns a topic for each of the `ids` that the planned records and delayed jobs name, and their greatest id. */
 async function findUsedIds(
   run: RestoreRun,
   saved: readonly RegistryState[],
   ids: ReadonlySet<number>,
-): Promise<Map<number, string>> {
+): Promise<{ topicsById: Map<number, string>; lastId: number }> {
   const { reader, plan, options } = run
   const topicsById = new Map<number, string>()
+  let lastId = 0
   await mapConcurrently(plan.topics, options.parallelism, async ({ name, partitions, saved: { delayedJobs } }) => {
     const note = (record: Parameters<typeof schemaKeysOf>[0]): void => {
       for (const key of schemaKeysOf(record))
-        for (const id of typeof key === 'number' ? [key] : saved.map((state) => state.idOf(key)))
+        for (const id of typeof key === 'number' ? [key] : saved.map((state) => state.idOf(key))) {
           if (id !== null && ids.has(id)) topicsById.set(id, name)
+          if (id !== null && id < LIKELY_ID_MAX) lastId = Math.max(lastId, id)
+        }
     }
     try {
       for await (const file of expandFiles(
@@ -153,7 +169,7 @@ async function findUsedIds(
       skipTopic(run, name, error)
     }
   })
-  return topicsById
+  return { topicsById, lastId }
 }
 
 /** Restored records are not validated, but new ones are. @param registry null if it was not read. */

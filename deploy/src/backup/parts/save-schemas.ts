@@ -32,13 +32,14 @@ const FILE_LOST: Omission = {
 /** Updates the schemas in `run.manifest`. Concurrent calls run in order. Throws only fatal errors. */
 export function saveSchemas(run: BackupRun, pass: BackupPass): Promise<void> {
   pass.savingSchemas = pass.savingSchemas.then(async () => {
+    if (!run.options.withSchemas) run.manifest = { ...run.manifest, hasAllSchemas: false }
     if (!run.options.withSchemas || pass.hasOmittedSchemas) return
     const previousCursor = pass.registry.cursor
     if (!(await readRegistry(run, pass))) pass.hasOmittedSchemas = true
     else if (pass.registry.cursor !== previousCursor || !pass.hasSavedSchemas) await storeRegistry(run, pass)
     const otherOmissions = run.manifest.omissions.filter(({ part, loss }) => part !== 'schemas' || loss !== undefined)
     const omissions = [...otherOmissions, ...pass.omissions.filter(({ part }) => part === 'schemas')]
-    run.manifest = { ...run.manifest, omissions }
+    run.manifest = { ...run.manifest, omissions, hasAllSchemas: !pass.hasOmittedSchemas }
   })
   return pass.savingSchemas
 }

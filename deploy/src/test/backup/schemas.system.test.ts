@@ -144,6 +144,19 @@ test('--topic restores the other subjects that its records use, and no other sch
   await assertFails(target, ['restore', directory.join('bare'), '--rename', `${topic}=bare`], 4, /SCHEMA_CONFLICT/)
 })
 
+test('the restore of a backup without schemas reserves the ids that its records name', async () => {
+  using directory = new TemporaryDirectory()
+  await write('unsaved')
+  await source.run('backup', directory.join('stale'), '--topic', 'unsaved')
+  const id = await write('unsaved', 'later')
+  for (const name of ['stale', 'bare']) {
+    await source.run('backup', directory.join(name), '--topic', 'unsaved', '--no-schemas')
+    await using target = await BackupTestCluster.start()
+    await target.run('restore', directory.join(name))
+    assert.equal(await issueSchemaId(target), id + 1, name)
+  }
+})
+
 test('an interrupted run has the schemas of the records that it has saved', async () => {
   using directory = new TemporaryDirectory()
   await write('interrupted')

@@ -48,6 +48,8 @@ export interface BackupManifest {
   readonly settings: readonly BackupSettings[] | null
   /** The schema registry; absent if it was empty, or if no run has saved it. */
   readonly schemas?: SchemasFile | undefined
+  /** Whether the last run read the registry. Absent before release 0.6.0. */
+  readonly hasAllSchemas?: boolean | undefined
   /** The schemas that runs found permanently deleted, newest first. Each file also has their references. */
   readonly deletedSchemas?: readonly SchemasFile[] | undefined
   /** What the last run could not save, and the losses of earlier runs. */
