@@ -114,6 +114,11 @@ test('a backup waits for an open transaction that hides acknowledged records, or
   const replay = ['replay', name, '--data', directory.path]
   assert.match((await runCommand(replay)).stderr, /^error: OFFSET_NOT_AVAILABLE.*a transaction is open/)
   await source.run(...replay, '--clamp')
+  const query = ['sql', `select count(*) as n from ${name}`, '--data', directory.path]
+  const refused = await runCommand(query)
+  assert.deepEqual([refused.status, String(refused.stdout)], [1, ''])
+  assert.match(refused.stderr, /the backup is incomplete.*\nhint: .*--allow-incomplete/)
+  assert.equal(String((await source.run(...query, '--allow-incomplete')).stdout), 'n\n0\n')
   const waiting = source.run('backup', directory.path, '--topic', name, '--transaction-wait', '5m')
   await eventually(async () => assert.equal((await source.client.admin.transactions.list()).transactions.length, 1))
   await end(false)

@@ -4,11 +4,14 @@ import { once } from 'node:events'
 import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { suite, test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
+import { ShareGroupHeartbeat } from '@stratalog/kafka'
 import { createProducer } from '@stratalog/producer'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
+import { findOmissions } from '../../kafka-import/import-checks.ts'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
+import { RegistryProxy } from '../schema-commands/fixtures.ts'
 
 const COMPACTED = {
   'cleanup.policy': 'compact',
@@ -125,6 +128,56 @@ suite('import', { concurrency: 2 }, () => {
     assert.match(await site.run('--no-schemas', 6), /the target's own schemas would decode the records of payments/)
     assert.deepEqual(await site.target.topics(), [])
     assert.match(await site.run('--allow-incomplete'), /verified 1 topic.*would decode/s)
+  })
+
+  test('refuses to omit a share group or a schema', async () => {
+    await using site = await start()
+    await site.create('jobs')
+    await site.put('jobs', 'a')
+    await site.kafka.client.schemas.register('jobs-value', { schema: '"int"' })
+    using registry = await RegistryProxy.start(`http://${site.kafka.bootstrap}`)
+    registry.intercept = async (request, forward) =>
+      request.startsWith('GET /subjects/jobs-value/versions/1')
+        ? [200, { ...((await forward())[1] as object), schema: '"unknown"' }]
+        : undefined
+    const withSchemas = `--from-registry ${registry.url}`
+    assert.match(await site.run(withSchemas, 6), /these schemas cannot be copied: jobs-value.*--allow-incomplete/s)
+    using coordinator = await site.kafka.connectKafkaCoordinator('workers')
+    await eventually(async () => {
+      for (const memberEpoch of [0, -1]) {
+        const request = { groupId: 'workers', memberId: 'member', memberEpoch, subscribedTopicNames: ['jobs'] }
+        assert.equal((await coordinator.call(ShareGroupHeartbeat, 1, request)).errorCode, 0)
+      }
+    })
+    assert.match(await site.run('--no-schemas', 6), /share groups is not copied: workers.*--allow-incomplete/s)
+    assert.deepEqual(await site.target.topics(), [])
+    assert.match(await site.run(`${withSchemas} --allow-incomplete`), /verified 1 topic.*workers.*jobs-value/s)
+  })
+
+  // A Stratalog cluster cannot have such ACLs, so it cannot be the source.
+  test('refuses to omit an ACL that denies, or ACLs that it may not read', () => {
+    const omissionsOf = (
+      principal: string,
+      host: string,
+      permission: 'allow' | 'deny',
+      denied: string[] = [],
+    ): string => {
+      const acl = {
+        resourceType: 'topic',
+        name: 'a',
+        pattern: 'literal',
+        operation: 'read',
+        principal,
+        host,
+        permission,
+      } as const
+      return findOmissions([], { acls: [acl], quotas: [], users: [], denied }).join()
+    }
+    assert.match(omissionsOf('Group:interns', '*', 'deny'), /ACLs are not supported.*Group:interns from \* on topic a/)
+    assert.match(omissionsOf('User:ann', 'laptop.example', 'deny'), /ACLs are not supported.*from laptop.example/)
+    assert.match(omissionsOf('User:ann', '*', 'deny', ['ACLs']), /^the user of the import may not read .* ACLs$/)
+    assert.equal(omissionsOf('User:ann', '10.0.0.0/8', 'deny'), '')
+    assert.equal(omissionsOf('Group:interns', '*', 'allow'), '')
   })
 
   test('refuses while Kafka is in use, and moves one service at a time', async () => {
