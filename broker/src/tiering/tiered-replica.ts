@@ -121,7 +121,9 @@ export class TieredReplica {
     const { deletedEnd } = history
     const visibleEnd = history.visibleEnd(history.decidedEnd)
     const isBehind = (): boolean => {
-      const { startOffset = 0, endOffset = 0 } = history.pointer ?? {}
+      // Only a manifest tells a reader of the bucket that a partition is empty.
+      if (history.pointer === null) return true
+      const { startOffset, endOffset } = history.pointer
       return endOffset < visibleEnd || startOffset < Math.min(deletedEnd, endOffset)
     }
     const upload = async (): Promise<void> => {

@@ -113,7 +113,7 @@ export async function planSelectedRanges(
   const selected = topics.map((topic) => ({ ...topic, selected: chosenPartitions(topic, options.partitions) }))
   const isAccepted = ({ kind }: Omission): boolean =>
     kind === 'partition'
-      ? options.partitions !== undefined
+      ? options.partitions !== undefined || (options.onOutOfRange === 'clamp' && source.kind === 'bucket')
       : options.onOutOfRange === 'clamp' || kinds[kind] === 'offset' || kinds[kind] === 'group'
   const { partitions, omissions } = await settledBounds(source, selected, isAccepted, callOptions)
   const requested = await selectRanges({ createdAtMs, partitions })

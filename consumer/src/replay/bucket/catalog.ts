@@ -58,7 +58,7 @@ export const UNKNOWN_TAIL: Pick<Omission, 'kind' | 'startOffset' | 'endOffset'> 
   endOffset: Number.MAX_SAFE_INTEGER,
 }
 
-const LISTED_NAMES_MAX = 10
+export const LISTED_NAMES_MAX = 10
 
 /** INVALID_REQUEST. Metadata: `topicIds`, separated by commas. */
 export function ambiguousTopic(url: string, name: string, choices: readonly TopicChoice[]): StratalogError {

@@ -22,12 +22,13 @@ import {
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { mapConcurrently } from '@stratalog/proto'
+import { joinFirst, mapConcurrently } from '@stratalog/proto'
 import { invalidField } from '../errors.ts'
 import type { Omission, SourceCallOptions, SourceTopic } from '../source.ts'
 import {
   ambiguousTopic,
   type Catalog,
+  LISTED_NAMES_MAX,
   type PartitionReference,
   type StoredPartition,
   type TopicChoice,
@@ -184,7 +185,7 @@ export class TieredCatalog implements Catalog {
   }
 
   async omissions(
-    { topic, topicId }: SourceTopic,
+    { topic, topicId, partitions }: SourceTopic,
     selected: readonly number[],
     options: SourceCallOptions,
   ): Promise<Omission[]> {
@@ -192,12 +193,23 @@ export class TieredCatalog implements Catalog {
     const saved = await this.settings(topicId, options).catch((error: unknown) => {
       if (!isLostObject(error)) throw error
     })
-    if (saved?.isUploading !== false || saved.deletedAtMs !== null) return []
+    // An empty partition has a manifest only after a sync.
+    const uploaded = new Set(partitions)
+    const count = Math.max(saved?.partitionCount ?? 0, partitions.at(-1)! + 1)
+    const absent = Array.from({ length: count }, (_, partition) => partition).filter((each) => !uploaded.has(each))
+    const lack = {
+      reason: `the partitions ${joinFirst(absent.map(String), LISTED_NAMES_MAX)} of ${topic} have never uploaded, so the bucket lacks any records that they have`,
+      hint: 'Run `stratalog bucket sync`, or read the cluster.',
+    }
+    const omissions = absent.map(
+      (partition): Omission => ({ topic, partition, ...UNKNOWN_TAIL, kind: 'partition', ...lack }),
+    )
+    if (saved?.isUploading !== false || saved.deletedAtMs !== null) return omissions
     const text = {
       reason: `uploads of ${topic} were off, so the bucket lacks all later records`,
       hint: 'Read the cluster.',
     }
-    return selected.map((partition) => ({ topic, partition, ...UNKNOWN_TAIL, ...text }))
+    return [...omissions, ...selected.map((partition) => ({ topic, partition, ...UNKNOWN_TAIL, ...text }))]
   }
 
   async partition(reference: PartitionReference, options: SourceCallOptions): Promise<StoredPartition> {

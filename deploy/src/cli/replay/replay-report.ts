@@ -161,7 +161,7 @@ function archiveLines(topics: ReplaySummary['topics']): string[] {
     const time = archive.writtenAtMs === null ? 'unknown' : formatTimestamp(archive.writtenAtMs)
     const limit =
       archive.kind === 'tiered'
-        ? `the bucket may end before the log does: it lacks records and partitions that were not uploaded yet (last upload: ${time})`
+        ? `the bucket may end before the log does: it lacks records that were not uploaded yet (last upload: ${time})`
         : `the backup may end before the log does: it lacks records that were written after its last run (${time})`
     return [`${topic} (id ${topicId}): ${limit}`]
   })

@@ -38,8 +38,8 @@ test('time bounds and filters apply to both', async () => {
   }
 })
 
-test('a topic is replayed although some partitions have no records in the bucket', async () => {
-  const { stdout, stderr } = await run(['replay', 'sparse', '--data', bucket])
+test('with --clamp, a topic is replayed although some partitions have no records in the bucket', async () => {
+  const { stdout, stderr } = await run(['replay', 'sparse', '--data', bucket, '--clamp'])
   assert.deepEqual(offsetsAndKeys(stdout), ['0 only'])
   assert.match(stderr, /sparse \(id \w{32}\): the bucket may end before the log does/)
   await run(['replay', 'sparse', '--data', bucket, '--unsafe-to-log-end'], 2)

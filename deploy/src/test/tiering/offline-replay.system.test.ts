@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { createOfflineHistory, DELETED_END } from './offline-history.ts'
 import { offsetsAndKeys, replayed, run } from './offline-reads.ts'
+import { TIERED, TieredCluster } from './tiered-cluster.ts'
 
 test('tiered history and a backup are replayed without a broker', async () => {
   using directory = new TemporaryDirectory()
@@ -15,4 +16,25 @@ test('tiered history and a backup are replayed without a broker', async () => {
   assert.match(stderr, /orders \(id \w{32}\): the bucket may end before the log does/)
   assert.deepEqual(await replayed(['orders', '--data', pathToFileURL(backup).href]), consumed)
   await run(['bucket', 'verify', bucket, '--deep'])
+})
+
+test('a partition that has never uploaded must be deselected, until a sync shows that it is empty', async () => {
+  await using cluster = await TieredCluster.start()
+  const { admin } = cluster.client
+  await cluster.createTopic('other')
+  await admin.createTopic({ name: 'grown', partitionCount: 1, configs: TIERED })
+  await cluster.producer.send({ topic: 'grown', key: 'only', value: '' })
+  await admin.bucket.sync()
+  await admin.addPartitions('grown', 3)
+  await admin.bucket.sync({ topic: 'other' })
+  const source = ['grown', '--data', cluster.bucketUrl]
+  const query = ['sql', 'select count(*) as n from grown', ...source.slice(1)]
+  for (const args of [['replay', ...source], query])
+    assert.match((await run(args, 1)).stderr, /the partitions 1, 2 of grown have never uploaded/)
+  for (const flags of [['--partition', '0'], ['--clamp']])
+    assert.deepEqual(await replayed([...source, ...flags]), ['0 only'])
+  assert.equal((await run([...query, '--allow-incomplete'])).stdout, 'n\n1\n')
+  await admin.bucket.sync()
+  assert.deepEqual(await replayed(source), ['0 only'])
+  assert.equal((await run(query)).stdout, 'n\n1\n')
 })
