@@ -42,10 +42,7 @@ export interface ReplayTopic {
   readonly archive?: ReplayArchive
 }
 
-/**
- * A copy of a topic outside its cluster. It ends before the topic's log does: it lacks the newest records, and tiered
- * history also lacks the partitions that have never uploaded.
- */
+/** A copy of a topic outside its cluster. It ends before the topic's log does: it lacks the newest records. */
 export interface ReplayArchive {
   readonly kind: 'tiered' | 'backup'
   /** The time of the latest upload or backup run, in ms since 1970; `null` if no backup run has completed. */
