@@ -324,7 +324,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   }
 
   #reportIncomplete(topic: string, { partition, completeFrom }: KeyResponse, action: 'warn' | 'fail'): void {
-    const message = `the history of a key of ${topic}-${partition} may be incomplete: retention or compaction has removed records below version ${completeFrom}`
+    const message = `the history of a key of ${topic}-${partition} may be incomplete: retention or compaction may have removed records below version ${completeFrom}`
     const hint = `To read the records that remain, start at version ${completeFrom}, or set onIncomplete to 'ignore' (--allow-incomplete in the CLI).`
     const metadata = { completeFrom: String(completeFrom) }
     if (action === 'fail')

@@ -100,7 +100,7 @@ async function history(services: ClientServices, call: HttpCall, parameters: Rea
   return await services.keys.execute(call, request, 'any-broker', async (response) => {
     const completeFrom = response.completeFrom ?? 0
     if (fromVersion < completeFrom && !parameters.allowIncomplete) {
-      const text = `the history may be incomplete: retention or compaction has removed records below version ${completeFrom}`
+      const text = `the history may be incomplete: retention or compaction may have removed records below version ${completeFrom}`
       const hint = 'To read the records that remain, add allowIncomplete=true.'
       throw new StratalogError('OFFSET_OUT_OF_RANGE', text, {
         topic,

@@ -173,7 +173,7 @@ function numberOrText(
     ? ['which may be a number or an id', declare('number')]
     : hasSeparators
       ? [AMBIGUITY, DECIMAL_HINT]
-      : ['which is not a plain number like the others', 'fix the line']
+      : ['which is not a plain number', 'remove its unit or words']
   const problem = `has ${quoted(odd.text)} in column ${quoted(name)}, ${reason}`
   throw invalidLine({ source, lineNumber: odd.lineNumber }, problem, `${hint}, or ${declare('string')} if it is text`)
 }
