@@ -1,7 +1,7 @@
 /**
- * JSON keys are equal whatever their white space, and with `1.0` or `1`. Objects are equal with and without their null
- * fields, and flat ones also whatever their field order, decimal scale and time precision.
- * Only the text of `_key` is used, because stored rows do not have the key's schema.
+ * JSON objects and arrays are equal whatever their white space, and with `1.0` or `1` in them; a bare `1.0` may be text.
+ * Objects are equal with and without their null fields, and flat ones also whatever their field order, decimal scale
+ * and time precision. Only the text of `_key` is used, because stored rows do not have the key's schema.
  */
 const STRING = String.raw`"(?:[^"\\]|\\["\\/a-z])*"`
 const MEMBER = String.raw`${STRING}:(?:${STRING}|[\w.+-]+)`
@@ -15,7 +15,7 @@ export const KEY_SYNTAX: Readonly<
 > = {
   /** A quick test for keys that `layout` may change. */
   loose: String.raw`${SPACE}|\.0+\b`,
-  json: String.raw`^-?(?:0|[1-9]\d*)\.0+$|^[\[{](?:(?:${SCALAR})?(?:${SPACE}|${SIGN}))*$`,
+  json: String.raw`^[\[{](?:(?:${SCALAR})?(?:${SPACE}|${SIGN}))*$`,
   /** Its three groups are what stays. */
   layout: String.raw`(${STRING})|${SPACE}*(${SIGN})${SPACE}*|(\d)\.0+\b`,
   /** Its group is a string that stays. */
@@ -34,12 +34,12 @@ const NULLS = new RegExp(KEY_SYNTAX.nulls, 'g')
 const OBJECT = new RegExp(KEY_SYNTAX.object)
 const MEMBERS = new RegExp(MEMBER, 'g')
 const TRAILING_ZEROS = new RegExp(KEY_SYNTAX.trailingZeros)
-const [OPEN_BRACE, OPEN_BRACKET, ZERO] = Buffer.from('{[0')
+const [OPEN_BRACE, OPEN_BRACKET] = Buffer.from('{[')
 
 /** Returns the same bytes for equal keys. */
 export function keyIdentity(key: Buffer | string): Buffer {
   if (typeof key === 'string') return Buffer.from(keyTextIdentity(key))
-  if (key[0] !== OPEN_BRACE && key[0] !== OPEN_BRACKET && key.at(-1) !== ZERO) return key
+  if (key[0] !== OPEN_BRACE && key[0] !== OPEN_BRACKET) return key
   const given = key.toString()
   const text = keyTextIdentity(given)
   return text === given ? key : Buffer.from(text)
@@ -47,7 +47,7 @@ export function keyIdentity(key: Buffer | string): Buffer {
 
 /** Returns the same text for equal keys. */
 export function keyTextIdentity(key: string): string {
-  const mayBeJson = key[0] === '{' || key[0] === '[' || key.endsWith('0')
+  const mayBeJson = key[0] === '{' || key[0] === '['
   if (!mayBeJson || Buffer.byteLength(key) > KEY_SYNTAX.bytesMax) return key
   const compact = LOOSE.test(key) && JSON_KEY.test(key) ? key.replace(LAYOUT, '$1$2$3') : key
   if (key[0] !== '{') return compact
