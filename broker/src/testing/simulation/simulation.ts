@@ -82,9 +82,22 @@ const WRITES_AFTER_DISASTER_MS = 3000
 /** Runs one seed, or one set of options. Violations are not thrown: see {@link BrokerSimReport.violation}. */
 export async function simulateBroker(
   seedOrOptions: number | BrokerSimOptions,
-  { trace = null, history = null }: BrokerSimRun = {},
+  run: BrokerSimRun = {},
 ): Promise<BrokerSimReport> {
-  const options = typeof seedOrOptions === 'number' ? drawBrokerOptions(seedOrOptions) : seedOrOptions
+  // The tail cache counts the memory that batches share. With Node's pool, that would depend on earlier runs.
+  const { poolSize } = Buffer
+  Buffer.poolSize = 0
+  try {
+    return await simulate(typeof seedOrOptions === 'number' ? drawBrokerOptions(seedOrOptions) : seedOrOptions, run)
+  } finally {
+    Buffer.poolSize = poolSize
+  }
+}
+
+async function simulate(
+  options: BrokerSimOptions,
+  { trace = null, history = null }: BrokerSimRun,
+): Promise<BrokerSimReport> {
   const world = new World(options.seed, trace)
   const observer = new Observer(world)
   const cluster = new SimCluster(world, options, observer)
