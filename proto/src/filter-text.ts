@@ -243,5 +243,6 @@ function endOfMatch(pattern: RegExp, text: string, at: number): number {
 
 function invalidFilter(text: string, advice?: string): Error {
   const message = `filter: ${text}${advice === undefined ? '' : `; ${advice}`}`
-  return new StratalogError('INVALID_REQUEST', message, { metadata: { field: 'filter' } })
+  const hint = 'A condition has the form FIELD=VALUE, FIELD>NUMBER or FIELD="two words".'
+  return new StratalogError('INVALID_REQUEST', message, { hint, metadata: { field: 'filter' } })
 }
