@@ -4,7 +4,7 @@
  */
 
 import { throwIfAborted } from '@stratalog/client'
-import { checkOptions, mapConcurrently, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+import { checkOptions, mapConcurrently, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { filesMissing, invalidField } from './errors.ts'
 import type { OffsetRange } from './gap.ts'
 import {
@@ -36,7 +36,7 @@ const POINTS_PER_SPLIT = 8
  * any error of the source.
  */
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
-  return await planSelectedRanges(source, options, async (scope) =>
+  const manifest = await planSelectedRanges(source, options, async (scope) =>
     (await firstRanges(source, scope, options)).map((range, index) => {
       // Timestamps need not increase with offsets, so a record of the period may be anywhere up to the log's end.
       const endOffset =
@@ -44,6 +44,21 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
       return { ...range, endOffset }
     }),
   )
+  if (options.onOutOfRange !== 'clamp') checkArchivesCover(manifest, options)
+  return manifest
+}
+
+/** A backup or bucket may lack the records of a period that ends after it was last written. */
+function checkArchivesCover({ topics, createdAtMs }: ReplayManifest, { to = 'latest' }: PlanReplayOptions): void {
+  const end = checkBound(to, 'to', createdAtMs)
+  if (end.kind !== 'timestamp') return
+  for (const { topic, archive } of topics) {
+    const writtenAtMs = archive?.writtenAtMs ?? Number.POSITIVE_INFINITY
+    if (writtenAtMs >= end.timestampMs) continue
+    const message = `this copy of ${topic} is from ${new Date(writtenAtMs).toISOString()}, before the end of the period`
+    const hint = "Read the cluster or a newer copy. To omit later records, choose onOutOfRange 'clamp'."
+    throw new StratalogError('OFFSET_NOT_AVAILABLE', message, { topic, hint })
+  }
 }
 
 /** Like {@link requestedRanges}, but fails if `from` is after `to` in every partition. */

@@ -125,6 +125,12 @@ test('a backup waits for an open transaction that hides acknowledged records, or
   assert.doesNotMatch((await waiting).stderr, /warning/)
   assert.doesNotMatch((await target.run('restore', directory.path)).stderr, /TRANSACTION_OPEN/)
   assert.deepEqual(await contents(target, name), ['acknowledged=1'])
+  const period = [...replay, '--to', `@${new Date(Date.now() + 1000).toISOString()}`]
+  assert.match(
+    (await runCommand(period)).stderr,
+    /^error: OFFSET_NOT_AVAILABLE.*before the end of the period.*--clamp/ms,
+  )
+  assert.match(String((await source.run(...period, '--clamp')).stdout), /acknowledged/)
 })
 
 test('a restore can be repeated when a partition ends with a transaction', async () => {
