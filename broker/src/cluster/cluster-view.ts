@@ -17,9 +17,9 @@ import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { PartitionProblem } from '../replicas/replica-registry.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { RaftGroupTable } from '../replication/raft-group-table.ts'
-import { sleepOn } from '../runtime/clock.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
+import { afterElection } from './after-election.ts'
 import type { BrokerContext } from './broker-context.ts'
 import {
   buildBrokerReport,
@@ -69,8 +69,6 @@ export interface ClusterViewOptions {
  * this query and links may be slow.
  */
 const APPLIED_OFFSET_TIMEOUT_MS = 5000
-const ELECTION_WAIT_MS = 4000
-const ELECTION_POLL_MS = 100
 
 export class ClusterView implements PartitionLeaders {
   readonly leaderRequests: LeaderRequests
@@ -332,14 +330,7 @@ export class ClusterView implements PartitionLeaders {
 
   /** Like {@link quorum}, but rides out the election of a controller. */
   async quorumAfterElection(): Promise<QuorumStatus> {
-    const { clock } = this.#context
-    const deadlineMs = clock.monotonicMs() + ELECTION_WAIT_MS
-    while (clock.monotonicMs() < deadlineMs) {
-      const quorum = await nullOnError(this.quorum())
-      if (quorum !== null) return quorum
-      await sleepOn(clock, ELECTION_POLL_MS)
-    }
-    return await this.quorum()
+    return (await afterElection(this.#context.clock, () => nullOnError(this.quorum()))) ?? (await this.quorum())
   }
 
   #localQuorumStatus(): QuorumStatus {

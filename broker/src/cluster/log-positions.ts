@@ -7,6 +7,7 @@ import { decodeBatch, iterateBatches } from '@stratalog/proto/records'
 import type { Partition } from '../partition/partition.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
+import { afterElection } from './after-election.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
 import { nullOnError } from './leader-requests.ts'
@@ -23,11 +24,11 @@ const DECODED_BYTES_MAX = 1024 * 1024
 export class LogPositions {
   /** Limits concurrent reads across all requests, because each read holds a batch in memory. */
   readonly #readSemaphore = new Semaphore(CONCURRENT_READS_MAX)
-  readonly #context: Pick<BrokerContext, 'image' | 'registry' | 'requests'>
+  readonly #context: Pick<BrokerContext, 'clock' | 'image' | 'registry' | 'requests'>
   readonly #leaders: Pick<PartitionLeaders, 'leaderOf'>
 
   constructor(
-    context: Pick<BrokerContext, 'image' | 'registry' | 'requests'>,
+    context: Pick<BrokerContext, 'clock' | 'image' | 'registry' | 'requests'>,
     leaders: Pick<PartitionLeaders, 'leaderOf'>,
   ) {
     this.#context = context
@@ -53,6 +54,16 @@ export class LogPositions {
       }),
     )
     return results
+  }
+
+  /** Like {@link query}, but rides out a change of leaders. */
+  async queryAfterElection(queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
+    let positions: readonly (LogPosition | null)[] = []
+    await afterElection(this.#context.clock, async () => {
+      positions = await this.query(queries)
+      return positions.includes(null) ? null : positions
+    })
+    return positions
   }
 
   async #queryLeader(leaderId: number, queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {

@@ -27,7 +27,11 @@ async function resetAcrossFailover(to: ResetTarget): Promise<{ code: string; off
   await commit(first.partition, 5)
   const active = activeCoordinatorOf(first.partition)
   const coordinator = { topics: TOPICS, run: active.run.bind(active) } as GroupCoordinator
-  const resets = new OffsetResets(coordinator, { offsetsOf: async () => [] }, { query: async () => [POSITION] })
+  const resets = new OffsetResets(
+    coordinator,
+    { offsetsOf: async () => [] },
+    { queryAfterElection: async () => [POSITION] },
+  )
   cluster.commitsManually = true
   const code = errorCodeOf(resets.reset({ groupId: 'h', partitions: [], to, dryRun: false }, () => null))
   await settled()

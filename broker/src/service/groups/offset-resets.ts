@@ -45,12 +45,12 @@ interface PlannedReset extends PartitionId {
 export class OffsetResets {
   readonly #coordinator: GroupCoordinator
   readonly #locator: Pick<GroupLocator, 'offsetsOf'>
-  readonly #positions: Pick<LogPositions, 'query'>
+  readonly #positions: Pick<LogPositions, 'queryAfterElection'>
 
   constructor(
     coordinator: GroupCoordinator,
     locator: Pick<GroupLocator, 'offsetsOf'>,
-    positions: Pick<LogPositions, 'query'>,
+    positions: Pick<LogPositions, 'queryAfterElection'>,
   ) {
     this.#coordinator = coordinator
     this.#locator = locator
@@ -76,7 +76,9 @@ export class OffsetResets {
     const chosen = requestedPartitions.length > 0 ? found : partitionsOf([...current, ...sourceOffsets.values()])
     const partitions = [...chosen].flatMap(([topicId, list]) => list.map((partition) => ({ topicId, partition })))
     const timestampMs = to.kind === 'timestamp' ? to.timestampMs : null
-    const positions = await this.#positions.query(partitions.map((each) => ({ ...each, offset: null, timestampMs })))
+    const positions = await this.#positions.queryAfterElection(
+      partitions.map((each) => ({ ...each, offset: null, timestampMs })),
+    )
     const committed = new Map(current.map((each) => [keyOf(each), each.offset]))
     const plan = partitions.map((each, i): PlannedReset => {
       const from = committed.get(keyOf(each)) ?? -1
