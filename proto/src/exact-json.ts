@@ -19,22 +19,36 @@ const EXACT_JSON = JSON as unknown as ExactJson
 /** Whether this runtime can keep the text of a number: Node 22 and later. */
 export const SUPPORTS_RAW_JSON: boolean = typeof EXACT_JSON.rawJSON === 'function'
 /**
- * A quick test for numbers whose text might change when parsed and serialized: those with many digits, a
+ * A quick test for numbers whose text might change when parsed and serialized, apart from long ones: a
  * fraction that ends in 0, an exponent, a negative zero, or a very small fraction.
  */
-const MAY_CHANGE_PATTERN = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
+const MAY_CHANGE_PATTERN = /0\.0{6}|(?:-0|\.\d*0|\d[eE][+-]?\d+)[,\]}\s]/
 /** Matches text that looks like a JSON number. It may also match inside a string. */
 const NUMBER_CANDIDATES = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
 const INTEGER = /^-?\d+$/
 const LONG_INTEGER = /(?<![\d.])\d{16,}(?![\d.eE])/
+const LONG_NUMBER_CHARS = 16
 /** The most digits that `toPrecision` accepts. */
 const DIGITS_MAX = 100
 const INT64_MAX = 2n ** 63n - 1n
 const INT64_MIN = -(2n ** 63n)
 
+/** Whether the text has 16 digits or points in a row. It reads few of the characters, unlike a regular expression. */
+export function hasLongNumber(text: string): boolean {
+  for (let start = 0, at = LONG_NUMBER_CHARS - 1; at < text.length; ) {
+    const code = text.charCodeAt(at)
+    if (code > 0x39 || (code < 0x30 && code !== 0x2e)) {
+      start = at + 1
+      at += LONG_NUMBER_CHARS
+    } else if (at-- === start) return true
+  }
+  return false
+}
+
 /** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
-  return SUPPORTS_RAW_JSON && MAY_CHANGE_PATTERN.test(text) && hasChangingNumber(text)
+  const mayChange = /^\s*[-\d]/.test(text) || hasLongNumber(text) || MAY_CHANGE_PATTERN.test(text)
+  return SUPPORTS_RAW_JSON && mayChange && hasChangingNumber(text)
     ? EXACT_JSON.parse(text, keepSourceText)
     : JSON.parse(text)
 }
@@ -62,7 +76,7 @@ function keepSourceText(_key: string, value: unknown, { source }: { readonly sou
  * the runtime cannot provide its digits.
  */
 export function parseWithBigints(text: string): unknown {
-  if (!LONG_INTEGER.test(text)) return JSON.parse(text)
+  if (!hasLongNumber(text) || !LONG_INTEGER.test(text)) return JSON.parse(text)
   return EXACT_JSON.parse(text, (_key, value, context) => {
     if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
     if (!SUPPORTS_RAW_JSON) throw new RangeError(`reading the JSON number ${value} exactly needs Node 22 or later`)

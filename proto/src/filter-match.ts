@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { timeComparer } from './compare-times.ts'
 import type { Comparison, Condition } from './filter-text.ts'
+import { JsonOutline } from './json-outline.ts'
 import { compareDecimals, isDecimal } from './json-text/decimal.ts'
 import { jsonItems, jsonMembers, stringOf } from './json-text/scanner.ts'
 
@@ -20,6 +21,7 @@ export interface ConditionTest {
 
 /** A number in a string, which may have a plus sign, leading zeros and padding. */
 const NUMERIC_TEXT = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i
+const OUTLINE = new JsonOutline()
 const BOOLEAN = /^(?:true|false)$/
 const ORDER_TESTS: Readonly<Record<Exclude<Comparison, '=' | '!='>, (order: number) => boolean>> = {
   '<': (order) => order < 0,
@@ -84,6 +86,30 @@ export function candidatesAt(json: string, path: string): Candidate[] {
   })
 }
 
+/**
+ * Returns a function that is like {@link candidatesAt} for the bytes of a value. It returns null, unless the value is a
+ * plain object in valid UTF-8, which it then need not convert to text.
+ */
+export function candidateFinder(path: string): (value: Buffer) => Candidate[] | null {
+  const steps = path.split('.')
+  const names = steps.map((_, count) => ({
+    name: Buffer.from(steps.slice(0, count + 1).join('.')),
+    rest: count + 1 === steps.length ? null : steps.slice(count + 1).join('.'),
+  }))
+  return (value) => {
+    if (!OUTLINE.scan(value) || !OUTLINE.isPlainObject || !isUtf8(value)) return null
+    let found: Candidate[] = []
+    for (let index = 0; index < OUTLINE.memberCount; index++) {
+      for (const { name, rest } of names) {
+        if (!OUTLINE.hasName(index, name)) continue
+        const text = OUTLINE.textAt(index)
+        found = found.concat(rest === null ? candidatesOf(text) : candidatesAt(text, rest))
+      }
+    }
+    return found
+  }
+}
+
 /** Returns a JSON value and, if it is an array, its elements. */
 export function candidatesOf(json: string): Candidate[] {
   return (json.startsWith('[') ? [json, ...jsonItems(json)] : [json]).map((text) => {
@@ -93,12 +119,8 @@ export function candidatesOf(json: string): Candidate[] {
 }
 
 /** Whether a value is a valid JSON object or array. Only then does it have fields. */
-export function isJsonContainer(bytes: Uint8Array, text: string): boolean {
-  try {
-    return /^\s*[{[]/.test(text) && isUtf8(bytes) && JSON.parse(text) !== null
-  } catch {
-    return false
-  }
+export function isJsonContainer(bytes: Buffer, text: string): boolean {
+  return /^\s*[{[]/.test(text) && isUtf8(bytes) && OUTLINE.scan(bytes)
 }
 
 /** Matches a wildcard pattern, given as the literal pieces between its `*` characters. */

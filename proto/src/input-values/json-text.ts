@@ -6,6 +6,8 @@ import { ValueError } from './value-error.ts'
 
 /** Deeper than any format accepts. It stops at a circular value. */
 const DEPTH_MAX = 1_000
+/** Deeper values are rare, and take the slower path. */
+const PLAIN_DEPTH_MAX = 32
 /** What `JSON.stringify` makes of an opaque object, NaN, bytes and a number beyond 2^53. */
 const MAY_BE_CHANGED = /\{(?:\}|"0":|"type":"Buffer")|null|\d{16}/
 
@@ -23,6 +25,7 @@ export class JsonText {
  * @param allowsBigints whether a bigint is written as a number. Its reader must use `parseWithBigints`.
  */
 export function strictJsonText(root: unknown, allowsBigints: boolean): string {
+  if (isPlainJson(root, PLAIN_DEPTH_MAX)) return JSON.stringify(root)
   const write = (original: unknown, depth: number): string => {
     const value = jsonFormOf(original)
     if (typeof value === 'bigint' && allowsBigints) return String(value)
@@ -47,6 +50,20 @@ export function strictJsonText(root: unknown, allowsBigints: boolean): string {
     }
   }
   return write(root, 0)
+}
+
+/** Whether the value equals what `JSON.parse` makes of its `JSON.stringify`, and has at most `depthMax` levels. */
+export function isPlainJson(value: unknown, depthMax: number): boolean {
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return true
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER && !Object.is(value, -0)
+  if (typeof value !== 'object' || depthMax === 0 || (value as { toJSON?: unknown }).toJSON !== undefined) return false
+  if (Array.isArray(value)) {
+    for (const element of value) if (!isPlainJson(element, depthMax - 1)) return false
+    return true
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  for (const name in value) if (!isPlainJson((value as Record<string, unknown>)[name], depthMax - 1)) return false
+  return true
 }
 
 /** Writes a finite number. One beyond 2^53 gets an exponent, because plain digits denote an exact integer. */
@@ -85,7 +102,7 @@ export function plainJsonText(value: unknown): string {
     return text
   }
   if (text === undefined) return primitiveText(undefined)
-  if (!MAY_BE_CHANGED.test(text)) return text
+  if (isPlainJson(value, PLAIN_DEPTH_MAX) || !MAY_BE_CHANGED.test(text)) return text
   return assertNothingChanged(value) ? strictJsonText(value, true) : text
 }
 
