@@ -11,7 +11,7 @@ import {
   waitForSerde,
 } from '@stratalog/client'
 import { isStratalogError, messageOf, StratalogError, unitHint } from '@stratalog/proto'
-import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
+import { estimateMeasuredBytes, fieldLength, HEADER_COUNT_MAX, type RecordBytes } from '@stratalog/proto/records'
 import { type Partitioner, type ProducerConfig, type ProducerOptions, resolveSerializers } from './config.ts'
 import { checkFields, headerList, missingFieldError, type ProducerRecord } from './record.ts'
 import type { PreparedRecord } from './topic-buffer.ts'
@@ -104,6 +104,8 @@ export class RecordPreparer<K, V> {
     } catch (cause) {
       throw this.#serializationError(topic, field, cause)
     }
+    if ((scratch.headers?.length ?? 0) > HEADER_COUNT_MAX)
+      throw new StratalogError('INVALID_RECORD', `the record has more than ${HEADER_COUNT_MAX} headers`, { topic })
     const hint = unitHint(timestamp)
     if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
       throw new StratalogError('INVALID_TIMESTAMP', `timestamp ${timestamp} is not a whole number of ms since 1970`, {

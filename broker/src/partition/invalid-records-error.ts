@@ -79,6 +79,8 @@ function explain({ kind, reason }: RecordFault, limits: RecordCheckOptions, topi
       return `has a key that hashes to another partition, but ${topic} has key.index=true: use Java's default partitioner, which librdkafka calls partitioner=murmur2_random`
     case 'oversized':
       return `decompresses to more than ${limits.recordBytesMax} bytes (max.decompressed.message.bytes of ${topic})`
+    case 'headers':
+      return `has ${reason}`
     case 'timestamp':
       return `is invalid: ${reason}; ${topic} accepts timestamps ${describeRange(limits)}`
   }

@@ -39,6 +39,7 @@ export { ATTRIBUTES_POSITION, BATCH_BYTES_MAX, NO_TIMESTAMP, RECORD_BATCH_OVERHE
 export { recompressBatch } from './recompress.ts'
 export {
   copyRecord,
+  HEADER_COUNT_MAX,
   type LogRecord,
   type MeasuredRecord,
   type RecordBytes,

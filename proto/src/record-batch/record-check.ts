@@ -1,13 +1,13 @@
 /** Validates the records of a batch, in steps, so as not to block the event loop. */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { NO_TIMESTAMP } from './layout.ts'
-import type { RecordView } from './record.ts'
+import { HEADER_COUNT_MAX, type RecordView } from './record.ts'
 import type { RecordReader } from './record-reader.ts'
 import { varintSizeBytes } from './varint.ts'
 
 /** Why a record is invalid. The check ends at an `unreadable` record, because the start of the next one is unknown. */
 export interface RecordFault {
-  readonly kind: 'unreadable' | 'keyless' | 'misplaced' | 'timestamp' | 'oversized'
+  readonly kind: 'unreadable' | 'keyless' | 'misplaced' | 'timestamp' | 'oversized' | 'headers'
   /** Index of the record; the number of records when the fault is after the last one. */
   readonly recordIndex: number
   readonly reason: string
@@ -98,6 +98,7 @@ export class RecordCheck {
     else if (timestamp < this.#earliestMs && timestamp !== NO_TIMESTAMP) {
       this.#fail('timestamp', 'its timestamp is too early')
     } else if (encodedBytes > this.#encodedBytesMax) this.#fail('oversized', 'it is too large when decompressed')
+    else if (record.headerCount > HEADER_COUNT_MAX) this.#fail('headers', `more than ${HEADER_COUNT_MAX} headers`)
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     this.#recordIndex++
   }

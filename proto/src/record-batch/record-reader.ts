@@ -43,6 +43,19 @@ export class RecordReader implements Iterable<RecordView> {
     return this.#varints.position
   }
 
+  /** The byte position after the last record. */
+  get end(): number {
+    return this.#varints.end
+  }
+
+  /** Returns a reader that continues independently from this position. */
+  copy(): RecordReader {
+    const header = { ...this.header, recordCount: this.#remainingCount }
+    const copy = new RecordReader(header, this.#section, this.position, this.#varints.end)
+    copy.#previousOffsetDelta = this.#previousOffsetDelta
+    return copy
+  }
+
   /** Returns the next record, or null after the last one. Errors: CORRUPT_MESSAGE. */
   next(): RecordView | null {
     const varints = this.#varints

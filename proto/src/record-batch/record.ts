@@ -47,6 +47,8 @@ export interface MeasuredRecord extends RecordInput {
   readonly valueLength: number
 }
 
+/** A header takes two bytes in a batch, but hundreds in memory. */
+export const HEADER_COUNT_MAX = 10_000
 const NO_HEADERS: readonly RecordHeader[] = []
 
 /** A record that refers to its batch's bytes. Only RecordReader creates views, after it has checked their bounds. */
@@ -105,6 +107,11 @@ export class RecordView implements LogRecord {
 
   get headers(): readonly RecordHeader[] {
     return this.#hasNoHeaders ? NO_HEADERS : readHeaders(this.#section, this.#headersStart, this.#end)
+  }
+
+  /** Errors: CORRUPT_MESSAGE. */
+  get headerCount(): number {
+    return this.#hasNoHeaders ? 0 : new VarintReader(this.#section, this.#headersStart, this.#end).readVarint()
   }
 
   /** Validates the headers without allocating them. Throws CORRUPT_MESSAGE if {@link headers} would. */
