@@ -80,7 +80,7 @@ export class SchemaReader {
       decoder = this.#decoderFor(schema, codec)
       this.#decoders.set(codec, decoder)
     }
-    if (schemaType === 'JSON' && this.#config.validateOnRead) codec.validate(payload)
+    if (codec.decodeNative !== undefined) return codec.decodeNative(payload, this.#config.validateOnRead)
     return toNative(decoder.type, decoder.decode(payload))
   }
 

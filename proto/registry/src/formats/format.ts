@@ -22,6 +22,10 @@ export interface PayloadCodec {
   validate(payload: Buffer): void
   /** Absent fields take their defaults. Errors: ValueError. */
   encode(value: DataValue): Buffer
+  /** For JSON Schema: `toNative` of `decode`, and `validate` if requested, in one parse. Errors: ValueError. */
+  decodeNative?(payload: Buffer, validates: boolean): unknown
+  /** For JSON Schema: validates a user's value and returns its payload; null unless it is plain data. Errors: ValueError. */
+  plainText?(input: unknown): string | null
 }
 
 export interface ParsedSchema {

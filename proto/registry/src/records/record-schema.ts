@@ -13,6 +13,9 @@ export interface DecodedPart {
   readonly value: DataValue
 }
 
+/** Writing text here and copying it is faster than measuring it first. */
+const SCRATCH = Buffer.allocUnsafeSlow(64 * 1024)
+
 export class RecordSchema {
   readonly schemaType: SchemaType
   readonly parsed: ParsedSchema
@@ -61,7 +64,12 @@ export class RecordSchema {
     const messageIndexes = this.messageIndexesOf(message)
     const codec = this.codec(messageIndexes)
     const prefix = schemaPrefix(id, messageIndexes)
-    return (input) => Buffer.concat([prefix, codec.encode(fromInput(codec.type, input))])
+    return (input) => {
+      const text = codec.plainText?.(input) ?? null
+      if (text === null) return Buffer.concat([prefix, codec.encode(fromInput(codec.type, input))])
+      if (3 * text.length > SCRATCH.length) return Buffer.concat([prefix, Buffer.from(text)])
+      return Buffer.concat([prefix, SCRATCH.subarray(0, SCRATCH.write(text))])
+    }
   }
 
   /** Errors: ValueError if there is no such message. */

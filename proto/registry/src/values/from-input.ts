@@ -33,6 +33,10 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 const LONE_SURROGATE = /\p{Surrogate}/u
 const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 const MS_PER_DAY = 86_400_000
+/** No other branch of a union can hold such a value. */
+const TOO_DEEP = `the value is nested more than ${VALUE_DEPTH_MAX} levels deep`
+/** An error quotes a value only if it has at most this many parts. */
+const QUOTED_PARTS_MAX = 64
 
 /**
  * The branches that fit each bare object of a union, during one call of `fromInput`. Without it, nested unions would
@@ -43,7 +47,7 @@ const fittingBranches = new Map<Convert, Map<unknown, DataObject[]>>()
 const converterOf = typeCompiler<Convert>((type, compileChild) => {
   const convert = withOtherForms(type, compile(type, compileChild), compileChild)
   return (input, depth) => {
-    if (depth > VALUE_DEPTH_MAX) throw new ValueError(`the value is nested more than ${VALUE_DEPTH_MAX} levels deep`)
+    if (depth > VALUE_DEPTH_MAX) throw new ValueError(TOO_DEEP)
     try {
       return input === null || input === undefined ? null : convert(input, depth)
     } catch (error) {
@@ -170,7 +174,7 @@ function tryBranches(converters: ReadonlyMap<string, Convert>, input: unknown, d
     try {
       return [{ [branch]: convert(input, depth) }]
     } catch (error) {
-      if (error instanceof ValueError) return []
+      if (error instanceof ValueError && !error.reason.startsWith(TOO_DEEP)) return []
       throw error
     }
   })
@@ -297,6 +301,12 @@ function fail(expected: string, input: unknown): never {
 function describeInput(input: unknown): string {
   if (typeof input === 'bigint' || typeof input === 'number') return String(input)
   if (isObject(input) && !isPlainObject(input)) return describeObject(input)
+  const parts = [input]
+  for (let index = 0; index < parts.length; index++) {
+    const part = parts[index]
+    if (Array.isArray(part) || isObject(part)) parts.push(...Object.values(part).slice(0, QUOTED_PARTS_MAX))
+    if (parts.length > QUOTED_PARTS_MAX) return Array.isArray(input) ? 'an array' : 'an object'
+  }
   try {
     return strictJsonText(input, true)
   } catch {

@@ -34,6 +34,9 @@ export const TYPE_FIELD = '_type'
 type Write = (value: never, depth: number) => string
 type CompileChild = (child: DataType) => Write
 
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON escapes them
+const NEEDS_ESCAPE = /["\\\0-\x1f\ud800-\udfff]/
+
 const WRITERS = {
   exact: writerCompiler('exact'),
   plain: writerCompiler('plain'),
@@ -73,7 +76,7 @@ function compile(type: DataType, compileChild: CompileChild, style: JsonStyle): 
     case 'double':
       return numberText
     case 'string':
-      return (value) => JSON.stringify(value)
+      return (value: string) => (NEEDS_ESCAPE.test(value) ? JSON.stringify(value) : `"${value}"`)
     case 'binary':
       return (value: Buffer) =>
         style === 'comparable' && isUtf8(value) ? JSON.stringify(value.toString()) : `"${value.toString('base64')}"`
@@ -87,7 +90,11 @@ function compile(type: DataType, compileChild: CompileChild, style: JsonStyle): 
       return (value) => quotedOr(timestampText(value, type.digits, type.isLocal), value)
     case 'list': {
       const write = compileChild(type.element)
-      return (value: never[]) => `[${value.map((element) => write(element, 0)).join(',')}]`
+      return (value: never[]) => {
+        let text = ''
+        for (const element of value) text += text === '' ? write(element, 0) : `,${write(element, 0)}`
+        return `[${text}]`
+      }
     }
     case 'map': {
       const write = compileChild(type.value)
@@ -105,16 +112,17 @@ function compile(type: DataType, compileChild: CompileChild, style: JsonStyle): 
 function objectWriter(fields: readonly DataField[], compileChild: CompileChild): Write {
   const members = fields.map(({ name, type }) => ({
     name,
+    first: `{${JSON.stringify(name)}:`,
     prefix: `,${JSON.stringify(name)}:`,
     write: compileChild(type),
   }))
   return (object: DataObject) => {
     let text = ''
-    for (const { name, prefix, write } of members) {
+    for (const { name, first, prefix, write } of members) {
       const value = getOwn(object, name)
-      if (value !== undefined) text += prefix + write(value as never, 0)
+      if (value !== undefined) text += (text === '' ? first : prefix) + write(value as never, 0)
     }
-    return `{${text.slice(1)}}`
+    return text === '' ? '{}' : `${text}}`
   }
 }
 

@@ -1,6 +1,9 @@
 /** The codec for JSON Schema payloads, which are passed on as their text. */
 import { isUtf8 } from 'node:buffer'
 import { shortText } from '@stratalog/proto'
+import { hasLongNumber, parseWithBigints } from '@stratalog/proto/exact-json'
+import { isPlainJson } from '@stratalog/proto/input-values'
+import { VALUE_DEPTH_MAX } from '../../limits.ts'
 import { containsType } from '../../values/data-type.ts'
 import { ValueError } from '../../values/value-error.ts'
 import type { PayloadCodec } from '../format.ts'
@@ -17,10 +20,13 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
   const title = annotation(root, 'title')
   const declaredType = declaredTypeOf(root)
   let validator: Validator | undefined
-  const validate = (payload: Buffer): void => {
+  const check: Validator['check'] = (value, text, isExact) => {
     validator ??= new Validator(root, exactSources)
+    validator.check(value, text, isExact)
+  }
+  const validate = (payload: Buffer): void => {
     const { value, text } = parsePayload(payload)
-    validator.check(value, text)
+    check(value, text)
   }
   return {
     name: typeof title === 'string' ? title : null,
@@ -31,6 +37,17 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
       : undefined,
     decode: (payload) => parsePayload(payload).text,
     validate,
+    decodeNative(payload, validates) {
+      const { value, text } = parsePayload(payload)
+      if (validates) check(value, text)
+      return hasLongNumber(text) ? parseWithBigints(text) : value
+    },
+    plainText(input) {
+      if (!isPlainJson(input, VALUE_DEPTH_MAX)) return null
+      const text = JSON.stringify(input)
+      check(input, text, true)
+      return text
+    },
     encode(value) {
       // The value model represents JSON's null as null, not as text.
       const text = value ?? 'null'
@@ -44,10 +61,20 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
   }
 }
 
+/** Counting brackets is much faster than following them. */
+function mayBeTooDeep(text: string): boolean {
+  let count = 0
+  for (const bracket of '{[') {
+    for (let at = text.indexOf(bracket); at >= 0 && count <= VALUE_DEPTH_MAX; at = text.indexOf(bracket, at + 1))
+      count++
+  }
+  return count > VALUE_DEPTH_MAX
+}
+
 function parsePayload(payload: Buffer): { readonly text: string; readonly value: unknown } {
   if (!isUtf8(payload)) throw new ValueError('the payload is not valid UTF-8')
-  checkValueDepth(payload)
   const text = payload.toString()
+  if (mayBeTooDeep(text)) checkValueDepth(payload)
   try {
     return { text, value: JSON.parse(text) }
   } catch (error) {

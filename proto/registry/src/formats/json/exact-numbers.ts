@@ -1,8 +1,9 @@
 /** Reads and writes the JSON numbers that a double would round. It needs no `JSON.rawJSON`, which Node 20 lacks. */
+import { hasLongNumber } from '@stratalog/proto/exact-json'
 import { Decimal, nextNumber, scalarEnd } from '@stratalog/proto/json-text'
 
-/** Matches every number that a double may round. It can also match inside a string. */
-const LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?![^\s,\]}])/
+/** It can also match inside a string. */
+const LONG_EXPONENT = /\d[eE][+-]?\d{3,}(?![^\s,\]}])/
 
 /** Maps the objects and arrays of a parsed document to their copies with exact numbers. */
 export type ExactCopies = Map<unknown, unknown>
@@ -13,7 +14,7 @@ export type ExactCopies = Map<unknown, unknown>
  * @param copies receives every object and array that is copied.
  */
 export function withExactNumbers(value: unknown, text: string, copies?: ExactCopies): unknown {
-  if (!LONG_NUMBER.test(text)) return value
+  if (!mayBeRounded(text)) return value
   let quoted = ''
   let copiedEnd = 0
   for (let start = nextNumber(text, 0); start >= 0; ) {
@@ -28,8 +29,12 @@ export function withExactNumbers(value: unknown, text: string, copies?: ExactCop
   return copiedEnd === 0 ? value : merge(value, JSON.parse(quoted + text.slice(copiedEnd)), copies)
 }
 
+function mayBeRounded(text: string): boolean {
+  return hasLongNumber(text) || LONG_EXPONENT.test(text)
+}
+
 function isRounded(token: string): boolean {
-  if (!LONG_NUMBER.test(token)) return false
+  if (!mayBeRounded(token)) return false
   const shortest = String(Number(token))
   return shortest !== token && new Decimal(token).compare(new Decimal(shortest)) !== 0
 }

@@ -33,6 +33,8 @@ export interface Translation {
 }
 
 export class LibrarySchemas {
+  /** The regular expressions of the schemas that were generated so far. */
+  readonly patterns: Set<string> = new Set()
   readonly #translation: Translation
   /** The targets of references, by the generated value of `$ref`. */
   readonly #targets: Record<string, Schema> = {}
@@ -98,6 +100,8 @@ export class LibrarySchemas {
       ])
       if (entries.length > 0) schema[keyword] = Object.fromEntries(entries)
     }
+    for (const pattern of [schema.pattern ?? [], Object.keys(schema.patternProperties ?? {})].flat())
+      this.patterns.add(pattern)
     if (node.ref !== undefined) schema.$ref = this.#targetName(node.ref)
     this.#generated.set(node, schema)
     return schema

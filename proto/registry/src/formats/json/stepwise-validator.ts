@@ -78,14 +78,21 @@ export class StepwiseValidator {
 
   /** Returns the most specific failures; none if the value is valid. The value may contain Decimals. */
   failures(root: SchemaNode, value: unknown): readonly Failure[] {
+    // A time limit ends a call without running its `finally` blocks.
+    this.#reset()
     try {
       return this.#explain(root, value)
     } finally {
-      this.#verdicts.clear()
-      this.#explanations.clear()
-      this.#member = undefined
-      this.#pending = null
+      this.#reset()
     }
+  }
+
+  #reset(): void {
+    this.#verdicts.clear()
+    this.#explanations.clear()
+    this.#member = undefined
+    this.#pending = null
+    this.#nestedCalls = 0
   }
 
   #isValid(node: SchemaNode, value: unknown): boolean {
