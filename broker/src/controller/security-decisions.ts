@@ -2,6 +2,7 @@
 
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { layersOf } from '../metadata/overlay-map.ts'
 import {
   type Acl,
   credentialKey,
@@ -15,6 +16,9 @@ import { accepted, type CommandOf, type Decision, type DecisionContext } from '.
 
 /** The limit on each of credentials, ACLs and quotas. It exists because every broker keeps them all in memory. */
 const ENTRIES_MAX = 100_000
+/** Memoize {@link idsByKey} and {@link aclKey}. */
+const BASE_IDS = new WeakMap<object, ReadonlyMap<string, string>>()
+const KEYS = new WeakMap<Acl, string>()
 
 /** Accepts or rejects all requested records together. Adding the first user also creates the cluster's secret. */
 export function decideChangeSecurity(
@@ -23,7 +27,12 @@ export function decideChangeSecurity(
   context: DecisionContext,
 ): Decision {
   const draft = new SecurityDraft(image.security)
-  const acls = new Set(requested.some(({ type }) => type === 'acl-added') ? aclKeys(image.security) : [])
+  const { base, changes } = layersOf(image.security.acls)
+  const recentIds = idsByKey(changes)
+  const hasEquivalent = (key: string): boolean => {
+    if (!BASE_IDS.has(base)) BASE_IDS.set(base, idsByKey(base))
+    return [recentIds, BASE_IDS.get(base)!].some((ids) => draft.image.acls.has(ids.get(key) ?? ''))
+  }
   const records: SecurityRecord[] = []
   const addRecord = (record: SecurityRecord): void => {
     records.push(record)
@@ -32,10 +41,9 @@ export function decideChangeSecurity(
   for (const record of requested) {
     if (!wouldChange(draft.image, record)) continue
     if (record.type === 'acl-added') {
-      if (acls.has(aclKey(record))) continue
-      acls.add(aclKey(record))
+      if (hasEquivalent(aclKey(record))) continue
+      recentIds.set(aclKey(record), record.id)
     }
-    if (record.type === 'acl-removed') acls.delete(aclKey(draft.image.acls.get(record.id)!))
     if (record.type === 'credential-set' && draft.image.secret === null) {
       addRecord({ type: 'secret-made', secret: context.newTopicId() + context.newTopicId() })
     }
@@ -69,8 +77,14 @@ function wouldChange({ credentials, acls, quotas }: SecurityImage, record: Secur
   }
 }
 
-function aclKeys({ acls }: SecurityImage): string[] {
-  return Array.from(acls.values(), aclKey)
+function idsByKey(acls: ReadonlyMap<string, Acl | undefined>): Map<string, string> {
+  const ids = new Map<string, string>()
+  for (const acl of acls.values()) {
+    if (acl === undefined) continue
+    if (!KEYS.has(acl)) KEYS.set(acl, aclKey(acl))
+    ids.set(KEYS.get(acl)!, acl.id)
+  }
+  return ids
 }
 
 /** Returns a key that is equal for equivalent ACLs, regardless of their ids. */

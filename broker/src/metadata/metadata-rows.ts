@@ -51,6 +51,7 @@ import {
   type RetainedTopic,
   type TopicImage,
 } from './metadata-image.ts'
+import { differences } from './overlay-map.ts'
 import {
   type Acl,
   type Credential,
@@ -286,14 +287,9 @@ function rowChangesOfMap<Key extends string | number, Value extends object>(
   next: ReadonlyMap<Key, Value>,
   row: (value: Value) => unknown,
 ): StoreOperation[] {
-  const operations: StoreOperation[] = []
-  for (const [key, value] of next) {
-    if (before.get(key) !== value) operations.push(put(prefix + key, row(value)))
-  }
-  for (const key of before.keys()) {
-    if (!next.has(key)) operations.push(remove(prefix + key))
-  }
-  return operations
+  return differences(before, next).map(([key, , value]) =>
+    value === undefined ? remove(prefix + key) : put(prefix + key, row(value)),
+  )
 }
 
 function commandKey(serial: number): string {

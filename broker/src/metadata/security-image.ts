@@ -4,6 +4,7 @@
  * Values are in their stored JSON form and were validated before their records were written.
  */
 import { invariant } from '@stratalog/proto'
+import { copyOf, type MutableMap } from './overlay-map.ts'
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
@@ -162,16 +163,16 @@ export class SecurityDraft {
     }
   }
 
-  #mutableMap<Name extends keyof Entries>(name: Name): Map<string, Entries[Name]> {
+  #mutableMap<Name extends keyof Entries>(name: Name): MutableMap<string, Entries[Name]> {
     const map = this.#image[name] as ReadonlyMap<string, Entries[Name]>
-    if (this.#copied.has(name)) return map as Map<string, Entries[Name]>
-    const copy = new Map(map)
+    if (this.#copied.has(name)) return map as MutableMap<string, Entries[Name]>
+    const copy = copyOf(map)
     this.#copied.add(name)
     this.#image = { ...this.#image, [name]: copy }
     return copy
   }
 }
 
-function removeExisting(map: Map<string, unknown>, key: string): void {
+function removeExisting(map: Pick<MutableMap<string, unknown>, 'delete'>, key: string): void {
   invariant(map.delete(key), () => `a record removes ${key}, which does not exist`)
 }

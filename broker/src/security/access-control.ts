@@ -8,6 +8,7 @@ import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import { hostOf } from '../config/host-port.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { differences } from '../metadata/overlay-map.ts'
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import { type AccessRule, AccessRules, type AccessSettings, type Caller, type Decision } from './access-rules.ts'
 import { AddressPattern } from './address-pattern.ts'
@@ -76,7 +77,8 @@ const ERROR_CODES: Readonly<Record<ResourceType, StratalogError['code']>> = {
 export class AccessControl {
   readonly #options: AccessControlOptions
   #acls: ReadonlyMap<string, Acl> | null = null
-  #rules: AccessRules
+  readonly #rules: AccessRules
+  readonly #rulesById = new Map<string, AccessRule>()
   readonly #decisionCache = new Map<string, Decision>()
 
   constructor(options: AccessControlOptions) {
@@ -192,11 +194,14 @@ export class AccessControl {
   }
 
   #currentRules(): AccessRules {
-    const { image, authorization } = this.#options
-    const { acls } = image().security
+    const { acls } = this.#options.image().security
     if (acls !== this.#acls) {
+      for (const [id, before, acl] of differences(this.#acls ?? new Map<string, Acl>(), acls)) {
+        if (before !== undefined) this.#rules.remove(this.#rulesById.get(id)!)
+        if (acl === undefined) this.#rulesById.delete(id)
+        else this.#rules.add(this.#rulesById.set(id, ruleOf(acl)).get(id)!)
+      }
       this.#acls = acls
-      this.#rules = new AccessRules([...acls.values()].map(ruleOf), authorization)
       this.#decisionCache.clear()
     }
     return this.#rules

@@ -3,7 +3,7 @@
  *
  * A matching deny rule wins regardless of its pattern. Otherwise a matching allow rule applies, and without one access
  * is denied. Allowing an operation also allows weaker ones (read implies describe), but a deny rule covers only its own
- * operation. Immutable: changing the rules creates a new object.
+ * operation.
  */
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import type { AddressPattern } from './address-pattern.ts'
@@ -69,6 +69,14 @@ class RulesOfType {
     }
   }
 
+  remove(rule: AccessRule): void {
+    const { pattern, name } = rule
+    const index = pattern === 'literal' ? this.byName : this.byPrefix
+    const rules = pattern === 'literal' && name === WILDCARD_NAME ? this.wildcardRules : index.get(name)!
+    rules.splice(rules.indexOf(rule), 1)
+    if (rules.length === 0) index.delete(name)
+  }
+
   /** Yields the rules whose pattern matches the name, regardless of their principal. */
   *matching(name: string): Generator<AccessRule> {
     yield* this.wildcardRules
@@ -90,11 +98,18 @@ export class AccessRules {
 
   constructor(rules: Iterable<AccessRule>, settings: AccessSettings) {
     this.#settings = settings
-    for (const rule of rules) {
-      const rulesOfType = this.#byType.get(rule.resourceType) ?? new RulesOfType()
-      this.#byType.set(rule.resourceType, rulesOfType)
-      rulesOfType.add(rule)
-    }
+    for (const rule of rules) this.add(rule)
+  }
+
+  add(rule: AccessRule): void {
+    const rulesOfType = this.#byType.get(rule.resourceType) ?? new RulesOfType()
+    this.#byType.set(rule.resourceType, rulesOfType)
+    rulesOfType.add(rule)
+  }
+
+  /** @param rule an object that was added. */
+  remove(rule: AccessRule): void {
+    this.#byType.get(rule.resourceType)!.remove(rule)
   }
 
   decide(caller: Caller, operation: Operation, { type, name }: Resource): Decision {

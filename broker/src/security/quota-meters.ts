@@ -13,6 +13,7 @@
  * remain, the oldest are evicted too.
  */
 import { isIPv6, SocketAddress } from 'node:net'
+import { differences } from '../metadata/overlay-map.ts'
 import type { Quota } from '../metadata/security-image.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
@@ -36,7 +37,7 @@ type EntityName = string | null | undefined
  * Limits by user, then by client id. A null key stands for the default user or client id. An undefined key means that
  * the quota does not specify a user or client id.
  */
-type Limits = ReadonlyMap<EntityName, ReadonlyMap<EntityName, number>>
+type Limits = Map<EntityName, Map<EntityName, number>>
 
 /** The period over which unused quota accumulates. A consumer can use all of that quota in one response. */
 const BURST_WINDOW_MS = 10_000
@@ -50,8 +51,8 @@ export class QuotaMeters {
   readonly key: QuotaKey
   readonly #options: QuotaMetersOptions
   readonly #clock = { nowMs: (): number => this.#options.clock.monotonicMs() }
-  #quotas: ReadonlyMap<string, Quota> | null = null
-  #limits: Limits = new Map()
+  #quotas: ReadonlyMap<string, Quota> = new Map()
+  readonly #limits: Limits = new Map()
   /** The meters, by metered user and client id. */
   readonly #meters = new Map<string, TokenBucket>()
   /** Number of times that a client was throttled. */
@@ -70,7 +71,7 @@ export class QuotaMeters {
   /** Whether any quota of this kind exists. If not, metering can be skipped. */
   get hasQuotas(): boolean {
     const quotas = this.#options.quotas()
-    if (quotas !== this.#quotas) this.#rebuildLimits(quotas)
+    if (quotas !== this.#quotas) this.#updateLimits(quotas)
     return this.#limits.size > 0
   }
 
@@ -132,16 +133,22 @@ export class QuotaMeters {
     }
   }
 
-  #rebuildLimits(quotas: ReadonlyMap<string, Quota>): void {
-    const limits = new Map<EntityName, Map<EntityName, number>>()
-    for (const { entity, key, value } of quotas.values()) {
+  #updateLimits(quotas: ReadonlyMap<string, Quota>): void {
+    const limits = this.#limits
+    const changes = differences(this.#quotas, quotas)
+    // Another spelling of a removed address may have a quota too.
+    const hasRemovedAddress = changes.some(([, before, quota]) => quota === undefined && before?.entity.address)
+    for (const [, before, quota] of hasRemovedAddress ? [...changes, ...differences(new Map(), quotas)] : changes) {
+      const { entity, key } = quota ?? before!
       if (key !== this.key) continue
       const user = entity.address === undefined ? entity.user : normalizedAddress(entity.address)
       const limitsByClientId = limits.get(user) ?? new Map<EntityName, number>()
-      limits.set(user, limitsByClientId.set(entity.clientId, value))
+      if (quota === undefined) limitsByClientId.delete(entity.clientId)
+      else limitsByClientId.set(entity.clientId, quota.value)
+      if (limitsByClientId.size === 0) limits.delete(user)
+      else limits.set(user, limitsByClientId)
     }
     this.#quotas = quotas
-    this.#limits = limits
     if (limits.size === 0) this.#meters.clear()
   }
 }
