@@ -248,7 +248,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Memory for caching index files of old segments, across all partitions.',
   ),
   'key.index.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Memory for the records of recently read [keys](keys.md), across all partitions. Keys that are not indexed yet can take as much again.',
+    'Memory for the records of recently read [keys](keys.md) and the maps of their batches, across all partitions. Keys that are not indexed yet can take as much again.',
   ),
   'tail.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
     'Memory for caching the newest batches for caught-up consumers, across all partitions. A partition without readers caches nothing while idle, and no fully replicated batches of 64 KiB or more.',

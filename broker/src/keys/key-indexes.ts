@@ -14,6 +14,7 @@ import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyIndexStorage, KeyIndexStore } from '../storage/key-index-storage.ts'
 import { keysWithPrefix, StoreError } from '../storage/key-value-store.ts'
+import { BatchMaps } from './batch-maps.ts'
 import { deleteRows } from './index-rows.ts'
 import { KeyLeader, RetryConflicts } from './key-leader.ts'
 import { type IndexContext, indexPrefix, PartitionIndex, ReadPermits } from './partition-index.ts'
@@ -33,6 +34,8 @@ export interface KeyIndexesOptions extends KeyIndexSettings, Pick<IndexContext, 
   readonly onFatal: (error: unknown) => void
 }
 
+/** The part of the cache that holds the maps of large batches. */
+const MAPS_SHARE = 0.25
 const REOPEN_DELAY_MS = 2000
 const CONCURRENT_LOOKUPS_MAX = 16
 const CONCURRENT_BUILDS_MAX = 2
@@ -65,7 +68,8 @@ export class KeyIndexes {
     this.#context = {
       garbageBytesMin: 8 * 1024 * 1024,
       ...options,
-      cache: new RecordCache(options.cacheBytes),
+      cache: new RecordCache((1 - MAPS_SHARE) * options.cacheBytes),
+      maps: new BatchMaps(options, MAPS_SHARE * options.cacheBytes),
       lookups: new ReadPermits(CONCURRENT_LOOKUPS_MAX),
       builds: new ReadPermits(CONCURRENT_BUILDS_MAX),
       verifications: new Semaphore(CONCURRENT_BUILDS_MAX),
@@ -199,6 +203,7 @@ export class KeyIndexes {
       this.#session = null
       for (const index of this.all) index.close()
       this.#leaders.clear()
+      this.#context.maps.clear()
       await this.#tasks.runExclusive(() => store.close())
     }
   }

@@ -10,7 +10,6 @@ import type { ProposedRecord } from '../partition/proposed-keys.ts'
 import { IndexMismatchError, type IndexRows } from './index-rows.ts'
 import type { IndexContext, PartitionIndex } from './partition-index.ts'
 import { memoryOf } from './record-cache.ts'
-import { visitBatch } from './record-reads.ts'
 
 /** The wait for the index or a transaction. Clients retry after it. */
 const WAIT_MS = 500
@@ -155,8 +154,8 @@ export class KeyReads {
     skipBelow(path.startOffset)
     return this.#context.lookups.run(partition, offsets[next] ?? path.endOffset, async () => {
       while (wantsMore()) {
-        const batchEnd = await visitBatch(partition, offsets[next]!, visit)
-        if (wantsMore()) skipBelow(batchEnd)
+        const visitedEnd = await this.#context.maps.visit(this.#index, offsets[next]!, visit)
+        if (wantsMore()) skipBelow(visitedEnd)
       }
       return { records, nextVersion: offsets[next] ?? null }
     })

@@ -14,6 +14,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyIndexStore } from '../storage/key-index-storage.ts'
+import type { BatchMaps } from './batch-maps.ts'
 import { deleteRows, IndexMismatchError, IndexRows } from './index-rows.ts'
 import type { RecordCache } from './record-cache.ts'
 import { checksumOf, recordsOf, visitBatch } from './record-reads.ts'
@@ -21,6 +22,7 @@ import { checksumOf, recordsOf, visitBatch } from './record-reads.ts'
 /** What the key indexes of a broker share. */
 export interface IndexContext {
   readonly cache: RecordCache
+  readonly maps: BatchMaps
   readonly lookups: ReadPermits
   readonly builds: ReadPermits
   readonly verifications: Semaphore

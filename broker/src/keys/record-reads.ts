@@ -21,10 +21,25 @@ const NO_BYTES = Buffer.alloc(0)
  * @param visit must copy what it keeps.
  * @returns the offset after the batch, or after the deleted records if `offset` is one of them.
  */
-export async function visitBatch(
+export function visitBatch(
   partition: Partition,
   offset: number,
   visit: (record: LogRecord) => boolean,
+): Promise<number> {
+  return useBatch(partition, offset, (records) => visitFrom(records, offset, visit))
+}
+
+export function visitFrom(records: RecordReader, offset: number, visit: (record: LogRecord) => boolean): void {
+  for (let record = records.next(); record !== null; record = records.next()) {
+    if (record.offset >= offset && !visit(record)) return
+  }
+}
+
+/** Like {@link visitBatch}, but passes the batch to `use`, if there is one. */
+export async function useBatch(
+  partition: Partition,
+  offset: number,
+  use: (records: RecordReader) => void | Promise<void>,
 ): Promise<number> {
   let chunks: readonly Buffer[]
   try {
@@ -41,12 +56,7 @@ export async function visitBatch(
   const [batch] = chunks
   if (batch === undefined) return offset + 1
   const header = readBatchHeader(batch, 0)
-  await withDecompressionLimit(header, async () => {
-    const records = await recordsOf(batch, 0, header)
-    for (let record = records.next(); record !== null; record = records.next()) {
-      if (record.offset >= offset && !visit(record)) return
-    }
-  })
+  await withDecompressionLimit(header, async () => use(await recordsOf(batch, 0, header)))
   return header.lastOffset + 1
 }
 

@@ -1,5 +1,6 @@
 /** A replica's side of its key index. It exists while the topic has `key.index=true`, and is new after each change. */
 import type { StratalogError } from '@stratalog/proto'
+import type { BatchParts } from '../log/batch-parts.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
@@ -41,6 +42,10 @@ export class KeyPath {
   /** Changes whenever compaction may have removed records. */
   get compactionCount(): number {
     return this.#parts.log.replacementCount
+  }
+
+  get files(): BatchParts {
+    return this.#parts.log.batchParts
   }
 
   get isSoleVoter(): boolean {

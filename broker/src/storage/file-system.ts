@@ -29,6 +29,8 @@ export interface FileHandle {
    * @returns bytes read; fewer only at the end of the file.
    */
   read(buffer: Uint8Array, position: number): Promise<number>
+  /** Like {@link read} for a few KiB, at less cost while they are in the page cache. It may read fewer bytes. */
+  readSmall?(buffer: Uint8Array, position: number): Promise<number>
   /** Writes all buffers in sequence. Durability: page cache. After a failure, a prefix may have been written. */
   write(buffers: readonly Uint8Array[], position: number): Promise<void>
   /** Like {@link write}, but blocks the calling thread. Meant for small writes, which take microseconds. */

@@ -21,6 +21,8 @@ const BLOCKED_PERIOD_MAX_MS = 60_000
 const TURN_BUDGET_MS = 10
 
 export interface InlineIoOptions {
+  /** Default: {@link SLOW_CALL_MS}. */
+  readonly slowCallMs?: number
   /** Default: `performance.now`. */
   readonly nowMs?: () => number
   /** Runs a task in the next turn of the event loop. Default: `setImmediate`. */
@@ -28,6 +30,7 @@ export interface InlineIoOptions {
 }
 
 export class InlineIo {
+  readonly #slowCallMs: number
   readonly #nowMs: () => number
   readonly #nextTurn: (task: () => void) => void
   /** When the first call of this event loop turn began; null if there has been none. */
@@ -38,7 +41,12 @@ export class InlineIo {
   /** Calls that wait for the next turn, first come first served. */
   #waiting: (() => void)[] = []
 
-  constructor({ nowMs = () => performance.now(), nextTurn = setImmediate }: InlineIoOptions = {}) {
+  constructor({
+    slowCallMs = SLOW_CALL_MS,
+    nowMs = () => performance.now(),
+    nextTurn = setImmediate,
+  }: InlineIoOptions = {}) {
+    this.#slowCallMs = slowCallMs
     this.#nowMs = nowMs
     this.#nextTurn = nextTurn
   }
@@ -81,7 +89,7 @@ export class InlineIo {
       return Promise.reject(error)
     } finally {
       const endMs = this.#nowMs()
-      if (endMs - startMs > SLOW_CALL_MS) this.#useThreadPoolUntilMs = endMs + THREAD_POOL_PERIOD_MS
+      if (endMs - startMs > this.#slowCallMs) this.#useThreadPoolUntilMs = endMs + THREAD_POOL_PERIOD_MS
     }
   }
 
@@ -104,3 +112,6 @@ export class InlineIo {
     return nowMs - this.#turnStartMs! >= TURN_BUDGET_MS
   }
 }
+
+/** For the many small reads of key lookups. Any of them that has waited for a disk counts as slow. */
+export const LOOKUP_IO: InlineIo = new InlineIo({ slowCallMs: 0.4 })

@@ -16,6 +16,7 @@ import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Level } from 'level'
 import { fileErrorCode } from './file-system.ts'
+import { LOOKUP_IO } from './inline-io.ts'
 import {
   corruptStoreError,
   type KeyRange,
@@ -29,6 +30,7 @@ import { rowChecksum } from './store-digest.ts'
 const ITERATE_AHEAD_BYTES = 1 << 20
 /** Rows per read of an iteration. The first page is small, because many readers want only a few rows. */
 const PAGE_ROWS = { first: 32, max: 1024 }
+const INLINE_ROWS_MAX = 16
 
 /** Written to test for free space, see {@link checkSpaceToReopen}. LevelDB ignores files with unknown names. */
 const PROBE_FILE = 'room-to-reopen'
@@ -56,8 +58,10 @@ export class LevelStore implements PersistentStore {
   /** Set between closing one handle and opening the next. Reads and writes wait for it. */
   #handleReplacement: Promise<void> | null = null
   #isClosed = false
+  readonly #readsInline: boolean
 
-  private constructor(path: string, opened: Database | StoreError) {
+  private constructor(path: string, opened: Database | StoreError, readsInline: boolean) {
+    this.#readsInline = readsInline
     this.path = path
     this.#handle = opened instanceof StoreError ? null : opened
     this.#failure = opened instanceof StoreError ? opened : null
@@ -66,18 +70,26 @@ export class LevelStore implements PersistentStore {
   /**
    * Creates the store if needed. If it is too corrupt to open, every call but {@link setAside} fails with
    * STORE_VALUE_CORRUPT. Errors: STORE_LOCKED (another process has it), STORE_OPEN_FAILED.
+   * With `readsInline`, a few rows are read on the calling thread as long as that is fast.
    */
-  static async open(path: string): Promise<LevelStore> {
+  static async open(
+    path: string,
+    { readsInline = false }: { readonly readsInline?: boolean } = {},
+  ): Promise<LevelStore> {
     await removeProbe(path).catch(() => undefined)
     const opened = await openHandle(path, true).catch((error: unknown) => {
       if (!(error instanceof StoreError && isCorruption(error))) throw error
       return corruptStoreError(path, error.message, error.cause)
     })
-    return new LevelStore(path, opened)
+    return new LevelStore(path, opened, readsInline)
   }
 
   async getMany(keys: readonly string[]): Promise<(Buffer | null)[]> {
-    const values = await this.#read((handle) => handle.getMany(keys as string[]))
+    const values = await this.#read((handle) => {
+      const inPool = (): Promise<(Buffer | undefined)[]> => handle.getMany(keys as string[])
+      const isInline = this.#readsInline && keys.length <= INLINE_ROWS_MAX
+      return isInline ? LOOKUP_IO.run(() => keys.map((key) => handle.getSync(key)), inPool) : inPool()
+    })
     return values.map((sealed, index) => (sealed === undefined ? null : unsealValue(this.path, keys[index]!, sealed)))
   }
 

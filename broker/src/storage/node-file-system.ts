@@ -15,7 +15,7 @@ import {
   type OpenOptions,
   TEMPORARY_SUFFIX,
 } from './file-system.ts'
-import { InlineIo } from './inline-io.ts'
+import { InlineIo, LOOKUP_IO } from './inline-io.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
 import { WindowsRenames } from './windows-renames.ts'
 
@@ -216,6 +216,13 @@ class NodeFileHandle implements FileHandle {
       filled += count
     }
     return filled
+  }
+
+  readSmall(buffer: Uint8Array, position: number): Promise<number> {
+    return LOOKUP_IO.run(
+      () => fs.readSync(this.#descriptor, buffer, 0, buffer.length, position),
+      () => this.read(buffer, position),
+    )
   }
 
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {

@@ -29,6 +29,7 @@ export class SimIndexStorage {
     const storage = {
       exists: (): boolean => this.#writes.length > 0,
       open: (): Promise<KeyIndexStore> => this.#open(process),
+      openScratch: async () => null,
       remove: async (): Promise<void> => {
         this.#writes = []
       },
