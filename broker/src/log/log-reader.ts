@@ -104,19 +104,13 @@ export class LogReader {
       if (from < core.localStartOffset || from > core.logEndOffset) {
         throw new LogOffsetOutOfRangeError(from, core.localStartOffset, core.logEndOffset)
       }
-      // After a failed sync the page cache may differ from the disk.
-      const readableEnd = core.state.kind === 'failed' ? core.flushedEndOffset : core.logEndOffset
-      const end = toOffset(Math.min(endOffset, readableEnd))
-      const query: Query = { ...options, from, endOffset: end, maxBytes, enoughBytes }
-      if (from >= query.endOffset) return new ReadResult([], from)
-      core.tail.deferEviction()
-      const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
-      if (cached !== null) {
-        // Cached batches count against the read memory limit too, because a response keeps them in memory after the
-        // cache has evicted them.
-        const result = resultOf(cached, from)
-        return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
-      }
+      const cached = this.readCached(from, endOffset, maxBytes, enoughBytes)
+      // Cached batches count against the read memory limit too, because a response keeps them in memory after the
+      // cache has evicted them.
+      if (cached !== null && from >= this.#readableEnd(endOffset)) return cached
+      if (cached !== null)
+        return options.admission?.admit(cached.sizeBytes) === false ? new ReadResult([], from) : cached
+      const query: Query = { ...options, from, endOffset: this.#readableEnd(endOffset), maxBytes, enoughBytes }
       if (core.rewind !== null) {
         await core.rewind
         continue
@@ -128,6 +122,22 @@ export class LogReader {
       corruption ??= new CorruptionHandler(core)
       await corruption.handle(found)
     }
+  }
+
+  /** Returns null if the batches are not in memory. */
+  readCached(from: Offset, endOffset: Offset, maxBytes: number, enoughBytes: number = maxBytes): ReadResult | null {
+    const { tail } = this.#core
+    const end = this.#readableEnd(endOffset)
+    if (from >= end) return new ReadResult([], from)
+    tail.deferEviction()
+    const cached = tail.read(from, end, maxBytes, enoughBytes)
+    return cached && resultOf(cached, from)
+  }
+
+  /** After a failed sync the page cache may differ from the disk. */
+  #readableEnd(endOffset: Offset): Offset {
+    const { state, flushedEndOffset, logEndOffset } = this.#core
+    return toOffset(Math.min(endOffset, state.kind === 'failed' ? flushedEndOffset : logEndOffset))
   }
 
   async offsetForTimestamp(timestampMs: number, endOffset: Offset): Promise<TimestampHit | null> {

@@ -12,6 +12,7 @@ import { InvariantError, invariant, type LeaderEpoch, type Offset, toOffset } fr
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { EpochEntry } from '@stratalog/proto/segment-files'
 import { expiryTimeMs } from '../runtime/clock.ts'
+import { BatchParts } from './batch-parts.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { CompactionReport, CompactionRound } from './compaction/compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction/compaction-plan.ts'
@@ -277,6 +278,15 @@ export class PartitionLog {
    */
   read(from: Offset, endOffset: Offset, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
     return this.#reader.read(from, endOffset, maxBytes, options)
+  }
+
+  /** Like {@link read}, for batches that are in memory. Returns null if they are not. */
+  readRecent(from: Offset, endOffset: Offset, maxBytes: number): ReadResult | null {
+    return this.#reader.readCached(from, endOffset, maxBytes)
+  }
+
+  get batchParts(): BatchParts {
+    return new BatchParts(this.#core)
   }
 
   /** As {@link read}, synchronously from memory; null if the batch at `from` is not in memory. */

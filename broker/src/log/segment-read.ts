@@ -20,6 +20,9 @@ import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import type { ReadStart, Segment } from './segment.ts'
 
+/** Reading this many bytes in vain costs more than another read. */
+const SKIPPED_BYTES_MIN = 64 * 1024
+
 /** Supplies reusable read buffers, so that reads need not allocate. Each call invalidates the previous buffer. */
 export interface ReadMemory {
   /** @returns a buffer of exactly `bytes`, with any content. */
@@ -83,7 +86,13 @@ export class SegmentRead {
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
     const chunkBytes = this.#withIndexInterval(this.#query.enoughBytes)
     let { position } = start
-    let nextReadBytes = (await this.#firstReadEndPosition(position)) - position
+    // The batch of an index entry may precede the requested ones. Of a large one, only the header is needed.
+    const skipsAnchor =
+      (start.anchorLastOffset ?? this.#query.from) < this.#query.from &&
+      (await this.#segment.findReadEnd(position, 1)) - position > SKIPPED_BYTES_MIN
+    let nextReadBytes = skipsAnchor
+      ? RECORD_BATCH_OVERHEAD_BYTES
+      : (await this.#firstReadEndPosition(position)) - position
     while (position < this.#segmentSizeBytes) {
       const bytes = Math.min(nextReadBytes, this.#segmentSizeBytes - position)
       const { memory, admission } = this.#query
@@ -101,7 +110,10 @@ export class SegmentRead {
       this.endPosition = position + walked.walkedBytes
       if (walked.bytes !== null || walked.done) return walked.bytes
       position += walked.walkedBytes
-      nextReadBytes = Math.max(chunkBytes, walked.nextBytes)
+      const isAfterAnchor = skipsAnchor && bytes === RECORD_BATCH_OVERHEAD_BYTES && position < this.#segmentSizeBytes
+      nextReadBytes = isAfterAnchor
+        ? (await this.#firstReadEndPosition(position)) - position
+        : Math.max(chunkBytes, walked.nextBytes)
     }
     return null
   }

@@ -27,7 +27,7 @@ import type { PartitionReadOptions, ReadPath } from './read-path.ts'
 
 export type FetchedRecords = Pick<
   RecordReads,
-  'range' | 'hasRecordsAt' | 'fault' | 'positionError' | 'read' | 'endOfEpoch'
+  'range' | 'hasRecordsAt' | 'fault' | 'positionError' | 'read' | 'readCached' | 'continuesEpoch' | 'endOfEpoch'
 >
 
 export class FollowerPath implements FetchedRecords {
@@ -84,6 +84,14 @@ export class FollowerPath implements FetchedRecords {
   /** See KafkaReadPath.read. */
   read(offset: number, maxBytes: number, options?: RecordReadOptions): Promise<RecordRead> {
     return this.#redirectIfOutOfRange(offset, this.#records.read(offset, maxBytes, options))
+  }
+
+  readCached(offset: number, maxBytes: number, options: RecordReadOptions): RecordRead | null {
+    return this.#records.readCached(offset, maxBytes, options)
+  }
+
+  continuesEpoch(lastEpoch: number, offset: number): boolean {
+    return this.#records.continuesEpoch(lastEpoch, offset)
   }
 
   /** See ReadPath.read. */

@@ -210,6 +210,38 @@ export class KafkaReadPath {
     })
   }
 
+  /**
+   * Like {@link read}, for the usual case of a consumer that keeps up: ordinary batches in memory. Returns null in any
+   * other case.
+   */
+  readCached(
+    offset: number,
+    maxBytes: number,
+    { isolation = 'uncommitted', admission }: RecordReadOptions,
+  ): RecordRead | null {
+    const { log, context } = this.#replica
+    if (offset < log.localReadableFrom || this.fault() !== null) return null
+    const read = log.readRecent(toOffset(offset), this.#endFor(isolation), maxBytes)
+    const chunks = visibleSlicesOf(read?.chunks ?? [], isVisibleToClients)
+    if (read === null || chunks.length === 0 || baseOffsetOf(chunks[0]!, 0) < log.readableFrom) return null
+    if (isolation === 'committed' && chunks.some(hasTransactionalBatch)) return null
+    context.traffic.readLatency.observe(0)
+    const batches =
+      admission?.admit(read.sizeBytes) === false ? { chunks: [], nextOffset: offset } : { ...read, chunks }
+    return new RecordRead({ ...batches, source: 'disk' }, NO_ABORTED_TRANSACTIONS)
+  }
+
+  /** Whether this log certainly continues what a client has read up to `offset`, last in `lastEpoch`. */
+  continuesEpoch(lastEpoch: number, offset: number): boolean {
+    const { log, group } = this.#replica
+    const known = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset)
+    return (
+      known?.epoch === lastEpoch &&
+      lastEpoch <= group.leaderEpoch &&
+      offset <= Math.min(known.endOffset, group.highWatermark)
+    )
+  }
+
   /** The offsets for ListOffsets that delimit the bucket's part of the log. `remoteEnd` is null if it has none. */
   tiers(): { readonly localStart: number; readonly remoteEnd: number | null } {
     const { log } = this.#replica

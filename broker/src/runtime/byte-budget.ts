@@ -36,6 +36,11 @@ export class ByteBudget {
     return this.#isFull || (this.#parent?.isExhausted ?? false)
   }
 
+  /** Like {@link isExhausted}, without the caller's own bytes. A request that is larger than the limit thus fits alone. */
+  isExhaustedWithout(ownBytes: number): boolean {
+    return this.#usedBytes - ownBytes >= this.limitBytes || (this.#parent?.isExhaustedWithout(ownBytes) ?? false)
+  }
+
   acquire(bytes: number): void {
     this.#usedBytes += bytes
     this.#parent?.acquire(bytes)

@@ -10,7 +10,7 @@ const DECOMPRESSION_PERMITS = new Semaphore(2)
 /**
  * Runs `use`, after waiting for a permit if the batch is compressed.
  *
- * @param use decodes the batch. It must not retain the records after it resolves, and must not wait for I/O or clients.
+ * @param use decodes the batch. It must not retain the records after it resolves, and must not wait for the network.
  */
 export function withDecompressionLimit<Result>(
   { codec }: Pick<BatchHeader, 'codec'>,

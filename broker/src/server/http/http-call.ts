@@ -195,7 +195,7 @@ export class HttpCall implements RequestContext {
     let length = 0
     try {
       for await (const chunk of this.body[form]()) {
-        if (produceBudget.isExhausted) throw outOfProduceMemory()
+        if (produceBudget.isExhaustedWithout(length)) throw outOfProduceMemory()
         produceBudget.acquire(chunk.length)
         length += chunk.length
         chunks.push(chunk)

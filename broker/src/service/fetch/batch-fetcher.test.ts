@@ -39,6 +39,8 @@ class MemoryRecords implements FetchablePartition, RecordReads {
   positionError = async (offset: number) =>
     offset > this.sizes.length ? new StratalogError('OFFSET_OUT_OF_RANGE') : null
   endOfEpoch = async () => this.epochEnd
+  readCached = () => null
+  continuesEpoch = () => false
   epochAt = () => 3
   tiers = () => ({ localStart: 0, remoteEnd: null })
 

@@ -177,8 +177,8 @@ export class BatchFetcher {
       const isEmpty = isResponseEmpty && bytes === 0
       const charges = concurrentReads.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
       throttle.onLiveReadStart()
-      const reading = concurrentReads.map((read, index) => read.read(remainingBytes, charges[index]!))
-      await (reading.length === 1 ? reading[0] : Promise.all(reading))
+      const reading = concurrentReads.flatMap((read, index) => read.read(remainingBytes, charges[index]!) ?? [])
+      if (reading.length > 0) await (reading.length === 1 ? reading[0] : Promise.all(reading))
       throttle.onLiveReadEnd()
       isRefused = charges.some((charge) => charge.isRefused)
       let isLimitReached = false

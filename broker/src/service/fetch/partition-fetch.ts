@@ -102,8 +102,10 @@ export class PartitionFetch {
   /** Whether validating the client's offset needs an asynchronous check. */
   get needsOffsetCheck(): boolean {
     if (this.#partition === null || this.needsImmediateResponse) return false
-    const { start, end } = this.#partition.records.range()
-    return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
+    const { records } = this.#partition
+    const { start, end } = records.range()
+    const { offset, lastEpoch } = this.#query
+    return offset < start || offset > end || (lastEpoch >= 0 && !records.continuesEpoch(lastEpoch, offset))
   }
 
   /** Whether the partition has an error, a divergence or a redirect, so that the response must be sent immediately. */
@@ -144,19 +146,24 @@ export class PartitionFetch {
     return Math.max(0, this.#maxBytes - this.#bytes)
   }
 
-  /** Reads from the current position. {@link accept} must follow. */
-  async read(bytesMax: number, charge: ReadCharge): Promise<void> {
+  /** Reads from the current position. Returns null if the batches were in memory. {@link accept} must follow. */
+  read(bytesMax: number, charge: ReadCharge): Promise<void> | null {
+    const { records } = this.#partition!
     this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
     this.#memory = new PooledMemory(this.#pool)
     this.#charge = charge
     const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge, waitsForBucket: false }
-    try {
-      this.#readResult = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
-    } catch (error) {
-      // Data that was already read is sent, and the next request gets the error.
-      if (this.#bytes === 0) this.#error = this.#errorOf(error)
-      this.#readResult = null
-    }
+    this.#readResult = records.readCached(this.#position, this.#allowedBytes, options)
+    if (this.#readResult !== null) return null
+    return records.read(this.#position, this.#allowedBytes, options).then(
+      (result) => {
+        this.#readResult = result
+      },
+      (error: unknown) => {
+        // Data that was already read is sent, and the next request gets the error.
+        if (this.#bytes === 0) this.#error = this.#errorOf(error)
+      },
+    )
   }
 
   /**

@@ -118,6 +118,16 @@ export class PartitionReader {
     return this.#start.isReplay
   }
 
+  /** Readers with the same source and {@link positionKey} get the same records. */
+  get source(): object {
+    return this.#partition
+  }
+
+  get positionKey(): string {
+    const { topic, partition, isolation = 'committed' } = this.#start
+    return `${topic} ${partition} ${this.position} ${this.bounds().leaderEpoch} ${isolation}`
+  }
+
   get hasReachedEnd(): boolean {
     const { endOffset } = this.#start
     return endOffset > 0 && this.position >= endOffset

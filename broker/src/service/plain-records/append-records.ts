@@ -10,7 +10,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
-import { NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
+import { HEADER_COUNT_MAX, NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
@@ -238,7 +238,10 @@ export function timestampOf({ timestampMs }: PlainRecord, index: number, nowMs: 
   throw new StratalogError('INVALID_TIMESTAMP', text, { metadata: { recordIndex: String(index) } })
 }
 
+/** Errors: INVALID_RECORD. */
 export function inputOf({ key, value, headers }: PlainRecord, timestamp: number): RecordInput {
+  if ((headers?.length ?? 0) > HEADER_COUNT_MAX)
+    throw new StratalogError('INVALID_RECORD', `a record has more than ${HEADER_COUNT_MAX} headers`)
   return {
     key: key ?? null,
     value: value ?? null,

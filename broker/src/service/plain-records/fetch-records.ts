@@ -6,7 +6,6 @@
  *  request ── partitions led here ───── LocalRecords ─────────┐
  *          └─ led by others ── LeaderRecords, one per leader ─┴─ one response, when any of them has records
  * ```
- * No state is kept between requests, so data that was read but not returned is read again.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -60,6 +59,8 @@ interface Call {
 /** How long a fetch is retried while its partitions have no leader. */
 const RETRY_TIMEOUT_MS = 3000
 const RETRY_INTERVAL_MS = 100
+/** The memory of partly read batches, relative to the limit of the fetch memory. */
+const PARKED_SHARE = 0.25
 
 export class RecordFetcher {
   readonly #options: RecordFetcherOptions
@@ -70,7 +71,7 @@ export class RecordFetcher {
 
   constructor(options: RecordFetcherOptions) {
     this.#options = options
-    this.#local = new LocalRecords(options)
+    this.#local = new LocalRecords(options, PARKED_SHARE * options.fetchMemory.limitBytes)
     this.#leaders = new LeaderRecords(options.requests)
     this.#endPeerWaits = serveLeaderRecords(options, this.#local)
   }

@@ -3,7 +3,7 @@
  * partitions that this broker leads. Waits if no records are available.
  *
  * The partitions of a request share its limits, and the starting partition rotates so that none starves the others. A
- * waiting request costs one timer, plus one listener per partition. It holds no fetch memory.
+ * large batch is read to its end before the next partition's turn, also across requests. A waiting request costs one timer, plus one listener per partition. It holds no fetch memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -13,6 +13,8 @@ import { ReadCharge } from '../../runtime/read-charge.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
 import type { LeaderErrorDelay } from '../leader-error-delay.ts'
+import { ParkedCursors } from './parked-cursors.ts'
+import { RecordCursor } from './record-cursor.ts'
 import { RecordPacker } from './record-packer.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery, RecordRequest } from './record-types.ts'
 import { MEMORY_COPIES_PER_RECORD } from './response-memory.ts'
@@ -36,9 +38,12 @@ export class LocalRecords {
   readonly #options: LocalRecordsOptions
   /** Rotates the partition that is read first. */
   #rotationCount = 0
+  readonly #parked: ParkedCursors
 
-  constructor(options: LocalRecordsOptions) {
+  /** @param parkedBytesMax limits the memory of partly read batches. */
+  constructor(options: LocalRecordsOptions, parkedBytesMax: number) {
     this.#options = options
+    this.#parked = new ParkedCursors(parkedBytesMax)
   }
 
   /**
@@ -47,7 +52,7 @@ export class LocalRecords {
    */
   async fetch(request: RecordRequest, reservation: Reservation, signal: AbortSignal): Promise<PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
-    const reads = request.queries.map((query) => new QueryRead(query, request, this.#options))
+    const reads = request.queries.map((query) => new QueryRead(query, request, this.#options, this.#parked))
     const searches = new Semaphore(CONCURRENT_SEARCHES)
     await Promise.all(reads.map((read) => searches.run(() => read.seekToStart())))
     const changes = new ChangeWait(signal)
@@ -77,20 +82,16 @@ export class LocalRecords {
   ): Promise<void> {
     const ready = reads.filter((read) => read.canRead())
     if (ready.length === 0) return
-    const first = this.#rotationCount++ % ready.length
+    const resumed = ready.findIndex(({ reader }) => this.#parked.has(reader!))
+    const first = resumed === -1 ? this.#rotationCount++ % ready.length : resumed
     const rotated = [...ready.slice(first), ...ready.slice(0, first)]
     let remainingLimits = limits
     let bytes = 0
     for (const [index, read] of rotated.entries()) {
       if (remainingLimits.records === 0 || remainingLimits.bytes === 0 || signal.aborted) break
-      const packer = await read.fill(
-        limitsPerPartition(remainingLimits, ready.length - index),
-        bytes === 0,
-        reservation,
-        signal,
-      )
+      const packer = await read.fill(remainingLimits, ready.length - index, bytes === 0, reservation, signal)
       bytes += packer.bytes
-      if (read.isOutOfMemory) break
+      if (read.isOutOfMemory || this.#parked.has(read.reader!)) break
       remainingLimits = {
         records: remainingLimits.records - packer.recordCount,
         bytes: Math.max(0, limits.bytes - bytes),
@@ -104,6 +105,7 @@ class QueryRead {
   /** Null when the partition cannot be read here. */
   readonly reader: PartitionReader | null = null
   readonly #query: RecordQuery
+  readonly #parked: ParkedCursors
   readonly #options: LocalRecordsOptions
   #error: StratalogError | null = null
   #packer: RecordPacker | null = null
@@ -119,7 +121,9 @@ class QueryRead {
       isDecoded = false,
     }: Pick<RecordRequest, 'isReplay' | 'isolation' | 'isDecoded'>,
     options: LocalRecordsOptions,
+    parked: ParkedCursors,
   ) {
+    this.#parked = parked
     this.#query = query
     this.#returnsDecodedRecords = isDecoded
     this.#options = options
@@ -161,10 +165,12 @@ class QueryRead {
   /**
    * Reads until the limits are reached, the log ends or memory is refused. An error that follows some records is left
    * for the next request.
+   * @param partitionCount the number of partitions that share the limits.
    * @param isResponseEmpty whether the response has no records yet.
    */
   async fill(
-    limits: RecordLimits,
+    responseLimits: RecordLimits,
+    partitionCount: number,
     isResponseEmpty: boolean,
     reservation: Reservation,
     signal: AbortSignal,
@@ -179,7 +185,8 @@ class QueryRead {
       return !this.isOutOfMemory
     }
     const options = {
-      limits,
+      limits: partitionCount === 1 ? responseLimits : limitsPerPartition(responseLimits, partitionCount),
+      responseLimits,
       isOversizeAllowed: isResponseEmpty,
       isDecoded: this.#returnsDecodedRecords,
       admit: tryReserve,
@@ -187,7 +194,14 @@ class QueryRead {
     const packer = new RecordPacker(this.#query, reader.position, options)
     const costOf = (bytes: number): number => bytes + MEMORY_COPIES_PER_RECORD * Math.min(bytes, packer.bytesLeft)
     this.#packer = packer
+    const add = async (cursor: RecordCursor): Promise<void> => {
+      const isWithinLargeBatch = await packer.add(cursor)
+      reader.position = packer.position
+      if (isWithinLargeBatch) this.#parked.park(reader, cursor)
+    }
     try {
+      const parked = this.#parked.take(reader)
+      if (parked !== null) await add(parked)
       while (!packer.isFull && !this.isOutOfMemory && !signal.aborted && reader.hasMore) {
         isRequired = isResponseEmpty && packer.recordCount === 0
         await reader.whenAllowed()
@@ -199,7 +213,7 @@ class QueryRead {
           // The rest of the charge stays reserved for the records that are packed now.
           admission.reduceTo(bytes?.length ?? 0)
           if (bytes === null) packer.position = reader.position
-          else await packer.add(bytes, reader.position)
+          else await add(new RecordCursor(bytes, reader.position))
         } finally {
           admission.reduceTo(0)
         }

@@ -116,7 +116,7 @@ class Leader {
   readonly local: LocalRecords
 
   constructor() {
-    this.local = new LocalRecords({ ...OPTIONS, openReader: (start) => this.#find(start) })
+    this.local = new LocalRecords({ ...OPTIONS, openReader: (start) => this.#find(start) }, 2 ** 24)
   }
 
   get listenerCount(): number {

@@ -1,32 +1,33 @@
 /**
  * Unpacks record batches into the individual ("plain") records of a response, within limits on records and bytes.
  *
- * A broker otherwise never decodes the batches that it serves. Decoding runs in small steps, so that it does not block
- * the event loop. The broker checks CRC and compression here, because the client never sees the batches.
+ * A broker otherwise never decodes the batches that it serves.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import {
   CorruptMessageError,
-  iterateBatches,
   type LogRecord,
-  type RecordReader,
+  type RecordHeader,
   type RecordView,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
+import type { RecordCursor } from './record-cursor.ts'
 import { encodeRecords, type PlainRecord, toLogRecord } from './record-messages.ts'
 import type { RecordLimits } from './record-types.ts'
-import { withRecords } from './with-records.ts'
 
-/** Maximum records decoded, and bytes packed, in one step of about half a millisecond. */
-const STEP_RECORDS = 500
+/** The bytes that are encoded at a time, in about half a millisecond. */
 const STEP_BYTES = 64 * 1024
+/** A batch of this uncompressed size is too expensive to read twice. */
+const LARGE_BATCH_BYTES = 64 * 1024
 /** Upper bounds for the encoding overhead of a record and of a header. */
 const RECORD_OVERHEAD_BYTES = 40
 const HEADER_OVERHEAD_BYTES = 12
 
 export interface PackerOptions {
+  /** The partition's share of the response. */
   readonly limits: RecordLimits
+  /** The rest of the response. A large batch may fill it, and then ends the partition's part. */
+  readonly responseLimits: RecordLimits
   /** Whether the first record is packed however large it is. */
   readonly isOversizeAllowed: boolean
   /** Whether the records are collected in `decoded` instead of being encoded. */
@@ -48,23 +49,24 @@ export class RecordPacker {
   /** The records, when they are not to be encoded. */
   readonly decoded: LogRecord[] | null
   readonly #topicPartition: { readonly topic: string; readonly partition: number }
-  readonly #limits: RecordLimits
+  #limits: RecordLimits
+  readonly #responseLimits: RecordLimits
   readonly #isOversizeAllowed: boolean
   readonly #admit: (bytes: number) => boolean
   #stepRecords: PlainRecord[] = []
   #stepBytes = 0
-  #visitedCount = 0
 
   constructor(
     topicPartition: { readonly topic: string; readonly partition: number },
     position: number,
-    { limits, isOversizeAllowed, isDecoded, admit }: PackerOptions,
+    { limits, responseLimits, isOversizeAllowed, isDecoded, admit }: PackerOptions,
   ) {
     this.#admit = admit
     this.decoded = isDecoded ? [] : null
     this.#topicPartition = topicPartition
     this.position = position
     this.#limits = limits
+    this.#responseLimits = responseLimits
     this.#isOversizeAllowed = isOversizeAllowed
   }
 
@@ -74,43 +76,36 @@ export class RecordPacker {
   }
 
   /**
-   * Adds the records of these batches, from the position until the packer is full.
+   * Adds the cursor's records, from the position until the packer is full. Returns whether it stopped within a large
+   * batch.
    *
    * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE, with the offset after the bad batch. Records before that
    * batch are returned first, and the next response gets the error.
-   * @param nextOffset the position after the last batch.
    */
-  async add(batches: Buffer, nextOffset: number): Promise<void> {
-    let batchEnd = nextOffset
+  async add(cursor: RecordCursor): Promise<boolean> {
+    const share = this.#limits
+    const visit = (record: RecordView): boolean => {
+      if (cursor.openBatchBytes >= LARGE_BATCH_BYTES) this.#limits = this.#responseLimits
+      return !this.isFull && this.#addRecord(record)
+    }
     try {
-      for (const { position, header } of iterateBatches(batches)) {
-        batchEnd = header.lastOffset + 1
-        if (batchEnd <= this.position) continue
-        await withRecords(batches, position, header, (reader) => this.#addAll(reader))
-        if (this.isFull) return
-        this.position = batchEnd
+      while (!cursor.isAtEnd && !this.isFull) {
+        if (!(await cursor.visitBatch(this.position, visit))) break
+        this.position = Math.max(this.position, cursor.header!.lastOffset + 1)
+        this.isFull ||= this.#limits !== share
       }
-      this.position = nextOffset
+      if (cursor.isAtEnd) this.position = cursor.nextOffset
     } catch (error) {
-      this.#endStep()
+      const batchEnd = cursor.header === null ? cursor.nextOffset : cursor.header.lastOffset + 1
       if (this.recordCount === 0) throw unreadableBatchError(this.#topicPartition, this.position, batchEnd, error)
       this.isFull = true
+    } finally {
+      this.#endStep()
     }
+    return cursor.openBatchBytes >= LARGE_BATCH_BYTES
   }
 
-  async #addAll(reader: RecordReader): Promise<void> {
-    for (let record = reader.next(); record !== null; record = reader.next()) {
-      if (++this.#visitedCount % STEP_RECORDS === 0 || this.#stepBytes >= STEP_BYTES) {
-        this.#endStep()
-        await nextTurn()
-      }
-      if (record.offset < this.position) continue
-      if (!this.#addRecord(record)) break
-    }
-    this.#endStep()
-  }
-
-  /** @returns whether more records fit. */
+  /** @returns whether the record fits. */
   #addRecord(record: RecordView): boolean {
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
@@ -129,7 +124,8 @@ export class RecordPacker {
     this.recordCount++
     this.position = record.offset + 1
     this.isFull = this.recordCount >= this.#limits.records || this.bytesLeft === 0
-    return !this.isFull
+    if (this.#stepBytes >= STEP_BYTES) this.#endStep()
+    return true
   }
 
   #endStep(): void {
@@ -142,13 +138,7 @@ export class RecordPacker {
 }
 
 function plainRecord({ offset, timestamp, key, value, headers }: RecordView): PlainRecord {
-  return {
-    offset,
-    timestampMs: timestamp,
-    ...(key === null ? {} : { key }),
-    ...(value === null ? {} : { value }),
-    headers: headers.map((header) => ({ key: header.key, ...(header.value === null ? {} : { value: header.value }) })),
-  }
+  return { offset, timestampMs: timestamp, key, value, headers: headers as RecordHeader[] }
 }
 
 function bytesOf({ key, value, headers }: PlainRecord): number {

@@ -11,12 +11,12 @@ const RECORD_OVERHEAD_BYTES = 128
 
 export class DecodingScan {
   readonly #decoder: TopicDecoder | null
-  readonly #examine: (record: DecodedRecord) => void
+  readonly #examine: (record: DecodedRecord, mayMatch: boolean) => void
   #pending: LogRecord[] = []
   #pendingBytes = 0
 
   /** @param decoder null passes on every record immediately. */
-  constructor(decoder: TopicDecoder | null, examine: (record: DecodedRecord) => void) {
+  constructor(decoder: TopicDecoder | null, examine: (record: DecodedRecord, mayMatch: boolean) => void) {
     this.#decoder = decoder
     this.#examine = examine
   }
@@ -26,9 +26,10 @@ export class DecodingScan {
     return this.#pendingBytes
   }
 
-  add(record: LogRecord): void {
+  /** @param mayMatch false if the record's stored bytes cannot match. */
+  add(record: LogRecord, mayMatch: boolean): void {
     if (this.#pending.length === 0 && this.#decoder?.hasSchemaId(record) !== true) {
-      this.#examine(record)
+      this.#examine(record, mayMatch)
       return
     }
     const copy = copyRecord(record)
@@ -40,7 +41,8 @@ export class DecodingScan {
     const records = this.#pending
     this.#pending = []
     this.#pendingBytes = 0
-    for await (const chunk of this.#decoder?.chunks(records) ?? []) for (const record of chunk) this.#examine(record)
+    for await (const chunk of this.#decoder?.chunks(records) ?? [])
+      for (const record of chunk) this.#examine(record, true)
   }
 }
 

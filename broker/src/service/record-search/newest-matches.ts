@@ -29,9 +29,9 @@ export class NewestMatches {
   }
 
   /** Examines the next record. Records must arrive in offset order. */
-  examine(record: DecodedRecord): void {
+  examine(record: DecodedRecord, mayMatch: boolean): void {
     this.#firstMs ??= record.timestamp
-    if (this.#isMatch(record)) this.#keep(record)
+    if (mayMatch && this.#isMatch(record)) this.#keep(record)
     this.#examinedCount++
   }
 

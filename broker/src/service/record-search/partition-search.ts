@@ -2,21 +2,20 @@
  * Searches the newest records of a partition before an offset, on its leader.
  *
  * A log can only be read forward. The search therefore uses the offset index to step back by about one read, and scans
- * forward from there. Like any bulk read of old records (a replay), it gives priority to live consumers. It yields to
- * the event loop every {@link YIELD_INTERVAL_MS}.
+ * forward from there. Like any bulk read of old records (a replay), it gives priority to live consumers.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { parseFilter } from '@stratalog/proto/filter-text'
-import { iterateBatches, type RecordReader } from '@stratalog/proto/records'
+import { baseOffsetOf } from '@stratalog/proto/records'
 import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
-import { withRecords } from '../plain-records/with-records.ts'
+import { RecordCursor, type RecordVisitor } from '../plain-records/record-cursor.ts'
 import { DecodingScan, undecodedProblem } from './decoding-scan.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { NewestMatches } from './newest-matches.ts'
 import { recordPredicate } from './record-predicate.ts'
 import type { ScanResult, SearchLimits } from './search-progress.ts'
+import { TextPrefilter } from './text-prefilter.ts'
 import type { TopicDecoder } from './topic-decoder.ts'
 
 export interface PartitionQuery extends TargetPartition {
@@ -42,11 +41,10 @@ export interface PartitionSearchOptions {
   }
 }
 
-const YIELD_INTERVAL_MS = 2
-/** The number of records that are scanned between two checks of the elapsed time. */
-const RECORDS_PER_TIME_CHECK = 16
 /** The factor by which the next scan's span grows after a scan that read few bytes. */
 const SPAN_GROWTH = 8
+/** A filter needs more records for the same number of matches. */
+const FILTERED_READS_PER_SCAN = 4
 const SPAN_MAX = 2 ** 40
 /** Pending records are decoded between batches at the first size. At the second, a batch is interrupted for them. */
 const PENDING_BYTES = { betweenBatches: 1024 * 1024, withinBatch: 16 * 1024 * 1024 }
@@ -70,19 +68,26 @@ export async function searchPartition(
   if (endOffset <= logStartOffset) return { ...emptyResult, startOffset: endOffset, isDone: true, nextSpan: span }
   const start = { topic, partition, topicId, offset: 0, endOffset, lastEpoch: 0, anyReplica: false, isReplay: true }
   const reader = orThrow(find(start))
-  const rangeBytes = reader.readBytesMax
+  const terms = parseFilter(filter)
+  const rangeBytes = reader.readBytesMax * (terms.length === 0 ? 1 : FILTERED_READS_PER_SCAN)
   const ranges = await replica.splits(Math.max(logStartOffset, endOffset - span), endOffset, rangeBytes)
-  const { startOffset, sizeBytes } = ranges.at(-1)!
-  reader.position = startOffset
-  const matches = new NewestMatches(recordPredicate(parseFilter(filter)), limits)
+  const { sizeBytes } = ranges.at(-1)!
+  reader.position = ranges.at(-1)!.startOffset
+  const matches = new NewestMatches(recordPredicate(terms), limits)
   let undecoded: StratalogError | null = null
-  const scan = new DecodingScan(decoder, (record) => {
+  const scan = new DecodingScan(decoder, (record, mayMatch) => {
     undecoded ??= undecodedProblem(query, record)
-    matches.examine(record)
+    matches.examine(record, mayMatch)
   })
-  const rangeScan = await scanRange(reader, endOffset, waitMs, scan)
+  const rangeScan = await scanRange(
+    reader,
+    { endOffset, waitMs, isFiltered: terms.length > 0 },
+    scan,
+    TextPrefilter.of(terms),
+  )
   if (rangeScan === null) return null
   await scan.flush()
+  const { startOffset } = rangeScan
   const isSmall = ranges.length === 1 && sizeBytes < rangeBytes / SPAN_GROWTH
   const { cutoffOffset } = matches
   return {
@@ -107,6 +112,7 @@ async function searchEndOffset(replica: SearchablePartition, { endOffset, before
 }
 
 interface RangeScan {
+  readonly startOffset: number
   readonly bytes: number
   /** The error of the first batch that was skipped. */
   readonly problem: { readonly offset: number; readonly cause: StratalogError } | null
@@ -114,51 +120,42 @@ interface RangeScan {
 
 async function scanRange(
   reader: PartitionReader,
-  endOffset: number,
-  waitMs: number,
+  {
+    endOffset,
+    waitMs,
+    isFiltered,
+  }: { readonly endOffset: number; readonly waitMs: number; readonly isFiltered: boolean },
   scan: DecodingScan,
+  prefilter: TextPrefilter | null,
 ): Promise<RangeScan | null> {
-  const startOffset = reader.position
+  let startOffset = reader.position
   let bytes = 0
   let problem: RangeScan['problem'] = null
-  const turn = { startMs: performance.now() }
+  const visit: RecordVisitor = (record, records) => {
+    if (scan.pendingBytes >= PENDING_BYTES.withinBatch) return false
+    if (record.offset < endOffset) scan.add(record, prefilter?.mayMatch(records) ?? true)
+    return true
+  }
   // Once started, a range is read to its end, because a partial read would have to be repeated.
   for (let remainingMs = waitMs; reader.position < endOffset; remainingMs = Number.POSITIVE_INFINITY) {
     if (!(await awaitReadPermission(reader, remainingMs))) return null
     const batches = await reader.read(reader.readBytesMax)
     if (batches === null) break
+    // A search with a filter is likely to continue, and would read the first batch again for its earlier records.
+    if (bytes === 0 && isFiltered)
+      startOffset = Math.min(startOffset, Math.max(baseOffsetOf(batches, 0), reader.bounds().readableFrom))
     bytes += batches.length
-    for (const { position, header } of iterateBatches(batches)) {
-      const use = (records: RecordReader): Promise<void> => scanRecords(records, startOffset, endOffset, scan, turn)
+    for (const cursor = new RecordCursor(batches, reader.position); !cursor.isAtEnd; ) {
       try {
-        await withRecords(batches, position, header, use)
+        await cursor.visitBatch(startOffset, visit)
       } catch (cause) {
         if (!isStratalogError(cause)) throw cause
-        problem ??= { offset: header.baseOffset, cause }
+        problem ??= { offset: cursor.header?.baseOffset ?? startOffset, cause }
       }
       if (scan.pendingBytes >= PENDING_BYTES.betweenBatches) await scan.flush()
     }
   }
-  return { bytes, problem }
-}
-
-async function scanRecords(
-  records: RecordReader,
-  startOffset: number,
-  endOffset: number,
-  scan: DecodingScan,
-  turn: { startMs: number },
-): Promise<void> {
-  let count = 0
-  for (let record = records.next(); record !== null; record = records.next()) {
-    if (record.offset >= endOffset) return
-    if (record.offset >= startOffset) scan.add(record)
-    if (scan.pendingBytes >= PENDING_BYTES.withinBatch) await scan.flush()
-    if (++count % RECORDS_PER_TIME_CHECK === 0 && performance.now() - turn.startMs > YIELD_INTERVAL_MS) {
-      await nextTurn()
-      turn.startMs = performance.now()
-    }
-  }
+  return { startOffset, bytes, problem }
 }
 
 /** Waits up to `timeoutMs` for permission to read. If the result is true, the caller must call `reader.read`. */

@@ -1,8 +1,8 @@
 /** Describes one record, its batch and its neighbouring offsets, on the partition's leader. */
 import { StratalogError } from '@stratalog/proto'
-import { type BatchHeader, iterateBatches, type LogRecord } from '@stratalog/proto/records'
+import type { BatchHeader, LogRecord } from '@stratalog/proto/records'
 import type { PartitionReader } from '../fetch/partition-reader.ts'
-import { withRecords } from '../plain-records/with-records.ts'
+import { RecordCursor } from '../plain-records/record-cursor.ts'
 import { copyTruncated } from './found-record.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
@@ -68,12 +68,12 @@ export async function describeRecord(wanted: RecordAddress, options: PartitionSe
 async function readBatch(reader: PartitionReader, offset: number, lookup: RecordLookup): Promise<BatchHeader | null> {
   const bytes = reader.hasMore ? await reader.read(1) : null
   if (bytes === null) return null
-  const [first] = iterateBatches(bytes)
-  const { position, header } = first!
-  await withRecords(bytes, position, header, async (records) => {
-    for (const record of records) updateLookup(record, offset, lookup)
+  const cursor = new RecordCursor(bytes, reader.position)
+  await cursor.visitBatch(0, (record) => {
+    updateLookup(record, offset, lookup)
+    return true
   })
-  return header
+  return cursor.header
 }
 
 function updateLookup(record: LogRecord, offset: number, lookup: RecordLookup): void {

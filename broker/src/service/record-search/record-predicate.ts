@@ -1,6 +1,12 @@
 /** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
 import { isDecimal } from '@stratalog/proto'
-import { type Candidate, candidatesAt, conditionTest, isJsonContainer } from '@stratalog/proto/filter-match'
+import {
+  type Candidate,
+  candidateFinder,
+  candidatesAt,
+  conditionTest,
+  isJsonContainer,
+} from '@stratalog/proto/filter-match'
 import { type Condition, conditionsOf, type Term, type TextTerm } from '@stratalog/proto/filter-text'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { failureOf, textOf } from './topic-decoder.ts'
@@ -115,7 +121,11 @@ function testOf(term: Term): Test {
       const { name } = subject
       const lastPathSegment = name.split('.').at(-1)!
       const isEquality = term.comparison === '=' || term.comparison === '!='
+      const find = candidateFinder(name)
       return (searched) => {
+        const { value, decodedValue } = searched.record
+        const found = value === null || decodedValue !== undefined ? null : find(value)
+        if (found !== null) return holds(found)
         const { valueText, comparableText } = searched
         if (comparableText !== undefined) {
           const comparable = candidatesAt(comparableText, name)
@@ -148,7 +158,7 @@ function textTest({ text }: TextTerm): Test {
 
 /** Decodes JSON escapes, because many programs write `\u00e9` for é. */
 function unescapeJson(text: string): string {
-  return text.replace(/\\(?:u([0-9a-f]{4})|(["\\/]))/gi, (_, code: string | undefined, letter: string) =>
+  return text.replace(/\\(?:u([0-9a-fA-F]{4})|(["\\/]))/g, (_, code: string | undefined, letter: string) =>
     code === undefined ? letter : String.fromCharCode(Number.parseInt(code, 16)),
   )
 }

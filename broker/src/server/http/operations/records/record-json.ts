@@ -45,6 +45,12 @@ export function recordText(record: JsonRecord, mode: DecodeMode): string {
   const embedsValue =
     mode === 'json' && (record.valueSchemaId ?? record.valueSchemaGuid) !== undefined && record.valueBytes === undefined
   if (!embedsKey && !embedsValue) return JSON.stringify(record)
+  if (!embedsKey) {
+    // A placeholder keeps the order of the members. No string can contain it, because its quotes would be escaped.
+    const text = JSON.stringify({ ...record, value: 0 })
+    const at = text.indexOf(',"value":0') + ',"value":'.length
+    return text.slice(0, at) + record.value + text.slice(at + 1)
+  }
   return objectText(record, { key: embedsKey ? record.key : null, value: embedsValue ? record.value : null })
 }
 

@@ -145,7 +145,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   }
   try {
     for await (const chunk of chunksOf(call)) {
-      if (produceBudget.isExhausted) throw outOfProduceMemory()
+      if (produceBudget.isExhaustedWithout(heldBytes)) throw outOfProduceMemory()
       setHeldBytes(heldBytes + chunk.length)
       let start = 0
       for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
