@@ -25,6 +25,7 @@ import {
 } from '@stratalog/proto'
 import { addSequence, crc32c } from '@stratalog/proto/records'
 import { sequenceReusedError } from '../error-action.ts'
+import { AppendTurns, type Identity } from './append-turns.ts'
 import { type KeyCall, type KeyResponse, KeyStream, type Operation } from './key-stream.ts'
 
 /** Within one connection and leader epoch, a version always names the same record. */
@@ -79,13 +80,6 @@ class KnownVersions {
   }
 }
 
-interface Identity {
-  readonly producerId: number
-  readonly producerEpoch: number
-  /** The next sequence, by topic id and partition. */
-  readonly sequences: Map<string, number>
-}
-
 /** Where the client's metadata has the key. */
 interface KeyPlace {
   readonly topicId: Buffer
@@ -95,8 +89,6 @@ interface KeyPlace {
 
 type Attempt = (stream: KeyStream, place: KeyPlace) => Promise<KeyResponse | StratalogError>
 
-/** Further appends wait, because a partition tracks a limited number of producers. */
-const CONCURRENT_APPENDS_MAX = 256
 const OPERATION_BYTES = 64
 /** The partition no longer accepts the producer, such as after a recovery, and does not have the batch. */
 const PRODUCER_ERRORS: ReadonlySet<ErrorName> = new Set([
@@ -114,12 +106,11 @@ export class KeyCaller {
   readonly #client: Client
   readonly #closed: AbortSignal
   readonly #streams = new Map<string, KeyStream>()
-  readonly #idleIdentities: Identity[] = []
-  readonly #waitingAppends = new Set<() => void>()
+  /** By topic. */
+  readonly #turns = new Map<string, AppendTurns>()
   /** By name, the id of the topic from which this store has last returned a version. */
   readonly #versionedTopicIds = new Map<string, Buffer>()
   readonly #versions = new KnownVersions()
-  #appendCount = 0
 
   /** @param closed fails all calls with its reason. */
   constructor(client: Client, closed: AbortSignal) {
@@ -135,14 +126,19 @@ export class KeyCaller {
   }
 
   async append(call: KeyCall, append: stratalog.v1.AppendKeyRequest.$Properties, bytes: number): Promise<KeyResponse> {
-    if (this.#appendCount < CONCURRENT_APPENDS_MAX) this.#appendCount++
-    else await this.wait(call, (signal) => this.#waitForTurn(signal))
-    let identity = this.#idleIdentities.pop()
+    const turns = this.#turns.get(call.topic) ?? this.#turns.set(call.topic, new AppendTurns()).get(call.topic)!
+    let hasTurn = turns.tryBegin()
+    let identity = hasTurn ? turns.takeIdentity() : undefined
     /** Whether an attempt with this identity may have been written, or may still be. */
     let isUncertain = false
     let isRetry = false
     const { ifVersion } = append
     const key = append.key!
+    const endTurn = (): void => {
+      if (hasTurn) turns.end(isUncertain ? undefined : identity)
+      hasTurn = false
+      identity = undefined
+    }
     const attempt: Attempt = async (stream, place) => {
       const { producerId, producerEpoch, sequences } = identity!
       const { topicId, partition } = place
@@ -175,25 +171,34 @@ export class KeyCaller {
           result.code !== 'VERSION_CONFLICT' && !BUSY_ERRORS.has(result.code) && result.metadata['written'] !== 'no'
       // The next error may come before another attempt, such as from the topic's metadata.
       isRetry ||= isUncertain && isStratalogError(result) && isTransient(result)
+      // An append that waits for a transaction lets those of other keys go first.
+      if (!isUncertain && isStratalogError(result, 'CONCURRENT_TRANSACTIONS')) endTurn()
       return result
     }
     const obtainIdentity = async (): Promise<void> => {
-      const request = { producerId: -1, producerEpoch: -1 }
-      const { producerId, producerEpoch } = await this.wait(call, (signal) =>
-        this.#client.call(ProduceService.initProducerId, request, { signal }),
-      )
-      identity = { producerId, producerEpoch, sequences: new Map() }
+      if (!hasTurn) {
+        if (!turns.tryBegin()) await this.wait(call, (signal) => turns.begin(signal))
+        hasTurn = true
+        identity = turns.takeIdentity()
+        if (identity !== undefined) return
+      }
+      identity = await this.#newIdentity(call)
     }
     try {
       return await this.#retrying(call, key, attempt, () => (identity === undefined ? obtainIdentity() : null))
     } catch (error) {
       throw isRetry && isStratalogError(error) && error.code !== 'VERSION_CONFLICT' ? withUnknownOutcome(error) : error
     } finally {
-      if (identity !== undefined && !isUncertain) this.#idleIdentities.push(identity)
-      const [next] = this.#waitingAppends
-      if (next === undefined) this.#appendCount--
-      else next()
+      endTurn()
     }
+  }
+
+  async #newIdentity(call: KeyCall): Promise<Identity> {
+    const request = { producerId: -1, producerEpoch: -1 }
+    const { producerId, producerEpoch } = await this.wait(call, (signal) =>
+      this.#client.call(ProduceService.initProducerId, request, { signal }),
+    )
+    return { producerId, producerEpoch, sequences: new Map() }
   }
 
   /** Runs `work` with a signal that aborts when the call is cancelled, times out, or its store closes. */
@@ -236,17 +241,6 @@ export class KeyCaller {
     const change = isRecreated ? 'was created again' : 'has lost records'
     const text = `topic ${topic} ${change} since this store read it, so ifVersion may refer to another record`
     throw new StratalogError('VERSION_CONFLICT', text, { topic, hint: 'Read the key again.' })
-  }
-
-  #waitForTurn(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const begin = (): void => {
-        this.#waitingAppends.delete(begin)
-        resolve()
-      }
-      this.#waitingAppends.add(begin)
-      onAbort(signal, (error) => this.#waitingAppends.delete(begin) && reject(error))
-    })
   }
 
   async #retrying(
