@@ -11,7 +11,7 @@ import { setOwn } from '@stratalog/registry'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
 import { isScalar, leavesOf, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
-import { isRowGroupFull, missingFormatPackage, type TableWriter } from './table-writer.ts'
+import { missingFormatPackage, type TableWriter } from './table-writer.ts'
 
 /** The result does not refer to a record's bytes, as a view would keep its whole batch in memory. */
 type ToArrowInput = (value: TableValue, size: { bytes: number }) => unknown
@@ -19,6 +19,41 @@ type ToArrowInput = (value: TableValue, size: { bytes: number }) => unknown
 /** Estimated memory that a value uses in addition to its text or bytes. */
 const VALUE_OVERHEAD_BYTES = 8
 const CONTAINER_OVERHEAD_BYTES = 64
+
+/** The package copies a record batch several times, so batches are much smaller than Parquet's row groups. */
+const BATCH_BYTES = 4 * 1024 * 1024
+
+/** Collects a column of text or bytes in Arrow's layout. The package would need a JavaScript string for each value. */
+class ByteColumn {
+  #bytes = Buffer.allocUnsafe(256)
+  readonly #offsets = [0]
+  readonly #nullRows: number[] = []
+
+  add(value: string | Buffer | null): number {
+    const start = this.#offsets.at(-1)!
+    const endMax = start + (typeof value === 'string' ? 3 : 1) * (value?.length ?? 0)
+    if (endMax > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes.subarray(0, start)], 2 * endMax)
+    let length = value?.length ?? 0
+    if (value === null) this.#nullRows.push(this.#offsets.length - 1)
+    else if (typeof value === 'string') length = this.#bytes.write(value, start)
+    else this.#bytes.set(value, start)
+    this.#offsets.push(start + length)
+    return VALUE_OVERHEAD_BYTES + length
+  }
+
+  /** Returns the values since the last call. The result is valid until the next `add`. */
+  take(arrow: Flechette, type: ArrowType): Column<unknown> {
+    const offsets = Int32Array.from(this.#offsets)
+    const length = offsets.length - 1
+    if (length === 0) return new arrow.Column([], type)
+    const nullCount = this.#nullRows.length
+    const validity = new Uint8Array(nullCount === 0 ? 0 : Math.ceil(length / 8)).fill(0xff)
+    for (const row of this.#nullRows.splice(0)) validity[row >> 3]! &= ~(1 << (row & 7))
+    this.#offsets.length = 1
+    const values = this.#bytes.subarray(0, offsets[length])
+    return new arrow.Column([new (arrow.batchType(type))({ length, nullCount, type, validity, offsets, values })], type)
+  }
+}
 
 /** The position of a record batch in the file. */
 interface ArrowBlock {
@@ -87,7 +122,8 @@ class ArrowTableWriter implements TableWriter {
   readonly #codec: ArrowCodec
   readonly #inputs: readonly ToArrowInput[]
   /** The values of the next record batch, by column. */
-  #values: unknown[][]
+  readonly #values: readonly (unknown[] | ByteColumn)[]
+  #rowCount = 0
   readonly #size = { bytes: 0 }
   readonly #layout: ArrowLayout
   readonly #blocks: ArrowBlock[] = []
@@ -108,35 +144,37 @@ class ArrowTableWriter implements TableWriter {
     this.#codec = codec
     this.#layout = layout
     this.#inputs = columns.map(({ type }) => arrowInput(type))
-    this.#values = columns.map(() => [])
+    this.#values = columns.map(({ type }) => (['string', 'json', 'binary'].includes(type.kind) ? new ByteColumn() : []))
   }
 
   add(row: readonly TableValue[]): void {
-    const values = this.#values
-    for (let index = 0; index < values.length; index++)
-      values[index]!.push(this.#inputs[index]!(row[index], this.#size))
-    if (isRowGroupFull(values[0]!.length, this.#size.bytes)) this.#writeBatch()
+    for (let index = 0; index < this.#values.length; index++) {
+      const values = this.#values[index]!
+      if (values instanceof ByteColumn) this.#size.bytes += values.add(row[index] as string | Buffer | null)
+      else values.push(this.#inputs[index]!(row[index], this.#size))
+    }
+    this.#rowCount++
+    if (this.#size.bytes >= BATCH_BYTES) this.#writeBatch()
   }
 
   finish(): void {
-    if (this.#schemaMessage === null || this.#values[0]!.length > 0) this.#writeBatch()
+    if (this.#schemaMessage === null || this.#rowCount > 0) this.#writeBatch()
     this.#write(END_OF_STREAM)
     if (this.#layout === 'file') this.#write(encodeArrowFooter(this.#schemaMessage!, this.#blocks))
   }
 
   #writeBatch(): void {
-    const columns = this.#values
-    this.#values = columns.map(() => [])
+    this.#rowCount = 0
     this.#size.bytes = 0
     const arrow = this.#arrow
     const table = arrow.tableFromColumns(
-      this.#columns.map(({ name, type }, index) => [name, arrowColumn(arrow, type, columns[index]!)]),
+      this.#columns.map(({ name, type }, index) => [name, arrowColumn(arrow, type, this.#values[index]!)]),
     )
     for (const [index, field] of table.schema.fields.entries()) annotate(field, this.#columns[index]!.type)
     const codec = this.#codec === 'zstd' ? { codec: arrow.CompressionType.ZSTD } : {}
     const encoded = arrow.tableToIPC(table, { format: 'stream', ...codec })
     invariant(encoded !== null, 'tableToIPC must return the bytes when it has no sink')
-    const bytes = Buffer.from(encoded)
+    const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream must end with its end-of-stream marker')
     // A schema message has no body.
@@ -164,8 +202,9 @@ function metadataBytesOf(message: Buffer): number {
   return MESSAGE_PREFIX_BYTES + message.readInt32LE(4)
 }
 
-function arrowColumn(arrow: Flechette, type: TableType, input: unknown[]): Column<unknown> {
-  const { data } = arrow.columnFromArray(input, arrowType(arrow, type, storageType))
+function arrowColumn(arrow: Flechette, type: TableType, input: unknown[] | ByteColumn): Column<unknown> {
+  if (input instanceof ByteColumn) return input.take(arrow, arrowType(arrow, type, logicalType))
+  const { data } = arrow.columnFromArray(input.splice(0), arrowType(arrow, type, storageType))
   return new arrow.Column([...data], arrowType(arrow, type, logicalType))
 }
 

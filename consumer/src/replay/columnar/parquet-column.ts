@@ -44,6 +44,8 @@ const PAGE_LEVEL_COUNT = 65_536
 const DICTIONARY_BYTES_MAX = 1024 * 1024
 /** From this many entries on, a dictionary is abandoned if nine of ten values were new. */
 const DICTIONARY_TRIAL_COUNT = 2048
+/** A dictionary of long values is tried for fewer entries. */
+const DICTIONARY_TRIAL_BYTES = 32 * 1024
 const DICTIONARY_ENTRY_OVERHEAD_BYTES = 48
 /** The approximate memory of a value's levels and dictionary index. */
 const LEVEL_BYTES = 4
@@ -149,7 +151,8 @@ export class ParquetColumn {
     dictionary.set(key, dictionary.size)
     this.#context.sizeBytes += DICTIONARY_ENTRY_OVERHEAD_BYTES
     const { size } = dictionary
-    if (size >= DICTIONARY_TRIAL_COUNT && size * 10 > this.#counts.values * 9) this.#isPageFull = true
+    const hasTried = size >= DICTIONARY_TRIAL_COUNT || (size >= 256 && this.#values.sizeBytes >= DICTIONARY_TRIAL_BYTES)
+    if (hasTried && size * 10 > this.#counts.values * 9) this.#isPageFull = true
     return false
   }
 

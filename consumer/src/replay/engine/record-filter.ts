@@ -4,9 +4,11 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { checkOptions, compareDecimals, isDecimal, type OptionNames, StratalogError } from '@stratalog/proto'
+import { BoundedPattern } from '@stratalog/proto/bounded-pattern'
 import {
   type Candidate,
   type ConditionTest,
+  candidateFinder,
   candidatesAt,
   candidatesOf,
   conditionTest,
@@ -275,7 +277,7 @@ function whereTest(filter: RecordFilter, findings: WhereFindings, decoder: PartD
   const tests = conditions.map((condition) => {
     const { path, comparison } = condition
     const decodedCandidates = decodedReader(path, comparison === '=' || comparison === '!=', decoder)
-    return { ...testOf(condition), name: path.join('.'), decodedCandidates }
+    return { ...testOf(condition), name: path.join('.'), find: candidateFinder(path.join('.')), decodedCandidates }
   })
   const alternatives = (filter.whereAny ?? [[]]).map((each) =>
     [...(filter.where ?? []), ...each].map((condition) => conditions.indexOf(condition)),
@@ -288,12 +290,15 @@ function whereTest(filter: RecordFilter, findings: WhereFindings, decoder: PartD
     const { value } = record
     const decoded = decoder.decode(record, 'value', withEnvelope, value)
     if (value === null || isNullEnvelope(decoded)) return false
-    const text = isDecoded(decoded) ? '' : value.toString()
-    const found = tests.map((test) =>
-      isDecoded(decoded) ? test.decodedCandidates(decoded) : candidatesAt(text, test.name),
-    )
+    let text: string | null = null
+    const found = tests.map((test) => {
+      const candidates = isDecoded(decoded) ? test.decodedCandidates(decoded) : text === null && test.find(value)
+      if (candidates) return candidates
+      text ??= value.toString()
+      return candidatesAt(text, test.name)
+    })
     observe(found)
-    return holds(found) && (isDecoded(decoded) || isJsonContainer(value, text))
+    return holds(found) && (text === null || isJsonContainer(value, text))
   }
 }
 
@@ -365,9 +370,9 @@ function decodedReader(
   }
 }
 
-function patternOf(text: string): RegExp {
+function patternOf(text: string): BoundedPattern {
   try {
-    return new RegExp(text, 'u')
+    return new BoundedPattern(new RegExp(text, 'u'))
   } catch (cause) {
     throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid regular expression`, { cause })
   }

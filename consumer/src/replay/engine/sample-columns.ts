@@ -1,6 +1,7 @@
 /** Determines the column mode, and the columns for fields, from a sample of the records and from their schemas. */
 import { isUtf8 } from 'node:buffer'
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import type { LogRecord } from '@stratalog/proto/records'
 import { containsType, type DataType, type PayloadCodec, type SchemaKey, subjectOf } from '@stratalog/registry'
 import { ConversionReport, type Convert } from '../columnar/conversion.ts'
@@ -56,6 +57,7 @@ interface SampledSchema {
 
 /** Bounds the memory and time for a topic in which many records have a schema of their own. */
 const TYPE_COUNT_MAX = 1000
+const OUTLINE = new JsonOutline()
 
 /**
  * Collects the schemas of sampled values, and derives column types from them. Because a sample can miss a rare version,
@@ -273,7 +275,7 @@ export async function inferColumns(
     const kind = types?.add(record, topic) ?? 'plain'
     counts.all++
     if (kind === 'typed') counts.typed++
-    const json = kind === 'plain' || kind === 'untyped' ? fieldsJsonOf(sampling, record, value, false) : undefined
+    const json = kind === 'plain' || kind === 'untyped' ? fieldsJsonOf(sampling, record, value, false, true) : undefined
     inference.add(json)
     const hasSchema = kind === 'typed' || kind === 'untyped'
     if (hasSchema) counts.schema++
@@ -364,11 +366,21 @@ async function completeTypes(sampling: ColumnSampling, types: SampledTypes): Pro
   await types.addVersions(sampling.loader)
 }
 
-/** Returns a value's fields as parsed JSON; undefined if it is neither decodable nor JSON. */
-function fieldsJsonOf({ decoder }: SampleSource, record: LogRecord, value: Buffer, withEnvelope: boolean): unknown {
+/**
+ * Returns a value's fields as parsed JSON; undefined if it is neither decodable nor JSON.
+ * @param isShallow whether an object may be returned as its outline, which is valid until the next call.
+ */
+function fieldsJsonOf(
+  { decoder }: SampleSource,
+  record: LogRecord,
+  value: Buffer,
+  withEnvelope: boolean,
+  isShallow = false,
+): unknown {
   const decoded = decoder?.decode(record, 'value', withEnvelope) ?? null
   if (isDecoded(decoded)) return parseVerbatim(rowJsonOf(branchOf(decoded), 'plain'))
-  if (!isUtf8(value)) return undefined
+  if (!isUtf8(value) || !OUTLINE.scan(value)) return undefined
+  if (isShallow && OUTLINE.isPlainObject) return OUTLINE
   try {
     return parseVerbatim(value.toString('utf8'))
   } catch {

@@ -74,6 +74,8 @@ export interface OutputSchema {
   readonly isText?: boolean | undefined
   /** Whether a null field without a column is left out of `_rest`. */
   readonly omitsNulls?: boolean | undefined
+  /** If set, the lower-case names of the columns that are read. The cells of other fields may be left null. */
+  readonly usedColumns?: readonly string[] | undefined
   /** Whether Kafka Connect envelopes are decoded, so that the fields are those of their payloads. */
   readonly envelopes?: boolean | undefined
   /** Whether keys and values with a schema id are reported. Set for `raw` columns that the user did not ask for. */

@@ -13,9 +13,12 @@ import { type Instant, instantText } from './instant.ts'
 import type { Misfit } from './misfits.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
-import { BYTE_ORDER_MARK, cellProtection, spreadsheetNumber } from './spreadsheet-text.ts'
+import { BYTE_ORDER_MARK, cannotBeFormula, cellProtection, spreadsheetNumber } from './spreadsheet-text.ts'
 
 const NEEDS_QUOTES = /[",\r\n]/
+const QUOTED_BYTES = Uint8Array.from({ length: 256 }, (_, code) => Number(NEEDS_QUOTES.test(String.fromCharCode(code))))
+const QUOTE = 0x22
+const COMMA = 0x2c
 
 export interface CsvOptions {
   readonly withHeader: boolean
@@ -56,18 +59,42 @@ export class CsvEncoder implements RecordEncoder {
   append(record: LogRecord): string | null {
     const rejectReason = this.#shaper.shape(record)
     const { row, columns } = this.#shaper
-    let line = ''
+    let text = ''
     for (let index = 0; index < row.length; index++) {
-      if (index > 0) line += ','
-      line += this.#formatCell(row[index] ?? null, columns[index]!.type)
+      const cell = row[index] ?? null
+      const { type } = columns[index]!
+      if (index > 0) text += ','
+      if (cell instanceof Buffer && type !== 'binary' && !this.#forSpreadsheet && cannotBeFormula(cell)) {
+        this.#appendBytes(text, cell)
+        text = ''
+      } else text += this.#formatCell(cell, type)
     }
     // Write an empty row as `""`, because most readers skip empty lines.
-    this.#out.appendText(line === '' ? '""\n' : `${line}\n`)
+    this.#out.appendText(row.length === 1 && row[0] === null ? '""\n' : `${text}\n`)
     return rejectReason
   }
 
   finish(): void {
     this.#out.flush()
+  }
+
+  /** Appends text, and then a cell as {@link quoteIfNeeded} would write it. */
+  #appendBytes(before: string, cell: Buffer): void {
+    const out = this.#out
+    const chunk = out.ensureCapacity(3 * before.length + 2 * cell.length + 2)
+    let at = out.position
+    if (before === ',') chunk[at++] = COMMA
+    else at += chunk.write(before, at)
+    let needsQuotes = false
+    for (let index = 0; index < cell.length && !needsQuotes; index++) needsQuotes = QUOTED_BYTES[cell[index]!] === 1
+    if (needsQuotes) chunk[at++] = QUOTE
+    for (let index = 0; index < cell.length; index++) {
+      const byte = cell[index]!
+      chunk[at++] = byte
+      if (byte === QUOTE) chunk[at++] = QUOTE
+    }
+    if (needsQuotes) chunk[at++] = QUOTE
+    out.position = at
   }
 
   #formatCell(cell: Cell, type: ColumnType): string {

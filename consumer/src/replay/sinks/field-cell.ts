@@ -12,9 +12,8 @@ import { epochInstant, type FineInstant, parseInstant } from './instant.ts'
  * - `int64`: number or bigint;
  * - `int32`, `double`: number;
  * - `timestamp`: Instant;
- * - `json`: string;
  * - `binary`: Buffer;
- * - `string`: string or Buffer;
+ * - `string`, `json`: string or Buffer;
  * - `auto`: a TableValue of the column's `dataType`.
  */
 export type Cell = number | bigint | boolean | string | Buffer | FineInstant | object | null
@@ -95,8 +94,9 @@ export function isPrintableText(bytes: Buffer): boolean {
  * `data:` URL. Text that starts like such a URL is encoded too, so that the prefix always means base64.
  */
 export function textCell(bytes: Buffer): Buffer | string {
-  if (fitsTextColumn(bytes) && !bytes.subarray(0, BASE64_PREFIX_BUFFER.length).equals(BASE64_PREFIX_BUFFER))
-    return bytes
+  const { length } = BASE64_PREFIX_BUFFER
+  const hasPrefix = bytes.length >= length && BASE64_PREFIX_BUFFER.compare(bytes, 0, length) === 0
+  if (!hasPrefix && fitsTextColumn(bytes)) return bytes
   return BASE64_PREFIX + bytes.toString('base64')
 }
 

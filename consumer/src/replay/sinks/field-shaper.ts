@@ -5,6 +5,7 @@
  */
 import type { JsonMember } from '@stratalog/proto'
 import { ownField, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
+import type { JsonOutline } from '@stratalog/proto/json-outline'
 import { isMissingNumber } from '@stratalog/proto/json-text'
 import { type DataObject, getOwn, type StructType, toJsonText, UNKNOWN_FIELDS } from '@stratalog/registry'
 import { ConversionReport, type Convert } from '../columnar/conversion.ts'
@@ -38,6 +39,13 @@ interface FieldColumn {
   readonly convertJson: Convert | null
   /** Set if it describes the record's schema. A chosen field does so unless the record has one of its name. */
   readonly role: FieldRole | undefined
+  readonly nameBytes: Buffer
+  /** The values whose text is their cell. */
+  readonly copies: 'strings' | 'containers' | 'both' | null
+  /** Whether nothing reads its cells. */
+  readonly isUnused: boolean
+  /** The index of its member in the current outline; -1 if there is none. */
+  member: number
 }
 
 const ROLES = new Map(Object.values(ROLE_FIELDS).map(({ name, role }) => [name, role!]))
@@ -55,6 +63,8 @@ export class FieldShaper {
   readonly #omitsNulls: boolean
   readonly #fields: readonly FieldColumn[]
   readonly #fieldNames: ReadonlySet<string>
+  /** The fields by name, and by their position in the last outline. Null if some need a parsed object. */
+  readonly #byMember: { readonly names: Map<string, FieldColumn>; readonly last: (FieldColumn | undefined)[] } | null
   readonly #roleFields: readonly FieldColumn[]
   /** Whether a column holds a nested field. */
   readonly #hasPaths: boolean
@@ -89,11 +99,19 @@ export class FieldShaper {
         readJson: jsonReader(column, name, isChosen),
         role: isChosen ? ROLES.get(name) : column.role,
         convertJson: column.dataType === undefined ? null : jsonConverter(column.dataType, name),
+        nameBytes: Buffer.from(name),
+        copies: copiedValuesOf(column),
+        isUnused: schema.usedColumns?.includes(column.name.toLowerCase()) === false,
+        member: -1,
       }
     })
     this.#roleFields = this.#fields.filter(({ role }) => role !== undefined)
     this.#hasPaths = this.#fields.some(({ column, name }) => name.includes('.') && isPath(column, isChosen))
     this.#fieldNames = new Set(this.#fields.flatMap(({ column, name }) => (column.role === undefined ? name : [])))
+    const plain = this.#fields.filter(({ column }) => column.role === undefined)
+    const names = new Map(plain.map((field) => [field.name, field]))
+    const needsObject = this.#hasPaths || names.size < plain.length
+    this.#byMember = needsObject ? null : { names, last: [] }
     this.absentFields = new Set(isChosen ? this.#fieldNames : [])
   }
 
@@ -115,10 +133,7 @@ export class FieldShaper {
         presentCount++
         if (this.absentFields.size > 0) this.absentFields.delete(field.name)
       }
-      if (value === undefined || value === null) this.#row[field.index] = null
-      else if (field.convertJson === null) this.#storeJson(field, value)
-      else if (!this.#storeConverted(field, field.convertJson, value))
-        this.#addLoss(field, value, JSON.stringify(value))
+      this.#storeParsed(field, value)
     }
     const names = this.#isChosen ? [] : Object.keys(object)
     if (names.length !== presentCount || this.#hasPaths) {
@@ -131,13 +146,38 @@ export class FieldShaper {
     if (duplicates !== null) this.#addRepeated(duplicates)
   }
 
+  /** Like {@link shapeJson}, without parsing the object. Returns false, and does nothing, if that is needed. */
+  shapeOutline(outline: JsonOutline, offset: number): boolean {
+    if (this.#byMember === null || !outline.isPlainObject) return false
+    const { names, last } = this.#byMember
+    for (const field of this.#fields) field.member = -1
+    for (let member = 0; member < outline.memberCount; member++) {
+      let field = last[member]
+      if (field === undefined || !outline.hasName(member, field.nameBytes)) field = names.get(outline.nameAt(member))
+      last[member] = field
+      if (field !== undefined) field.member = member
+      else if (!this.#isChosen && !(this.#omitsNulls && outline.isNullAt(member))) return false
+    }
+    this.#begin(offset, null)
+    for (const field of this.#fields) {
+      const { member, copies, index } = field
+      if (member >= 0 && this.absentFields.size > 0) this.absentFields.delete(field.name)
+      this.#row[index] = null
+      if (member < 0 || field.isUnused) continue
+      if (copies === 'strings' || copies === 'both') this.#row[index] = outline.plainStringAt(member)
+      if (copies === 'containers' || copies === 'both') this.#row[index] ??= outline.compactContainerAt(member)
+      if (this.#row[index] === null) this.#storeParsed(field, outline.valueAt(member))
+    }
+    return true
+  }
+
   shapeDecoded(type: StructType, struct: DataObject, offset: number, versions: SchemaVersions): void {
     this.#begin(offset, versions.schemaId)
     const { sources, fieldsWithoutColumn } = this.#mappings.get(type) ?? this.#createMapping(type, versions)
     for (let position = 0; position < sources.length; position++) {
       const field = this.#fields[position]!
       const source = sources[position]!
-      const value = source?.read(struct)
+      const value = field.isUnused ? null : source?.read(struct)
       if (value !== undefined && this.absentFields.size > 0) this.absentFields.delete(field.name)
       if (value === undefined || value === null) this.#row[field.index] = null
       else if (source.convert === null) this.#storeJson(field, parseVerbatim(toJsonText(source.type, value, 'plain')))
@@ -177,6 +217,12 @@ export class FieldShaper {
     const columns = this.#fields.map(({ column }) => column)
     this.#mappings.set(type, mapSchema(type, columns, this.#isChosen, versions))
     return this.#mappings.get(type)!
+  }
+
+  #storeParsed(field: FieldColumn, value: unknown): void {
+    if (value === undefined || value === null) this.#row[field.index] = null
+    else if (field.convertJson === null) this.#storeJson(field, value)
+    else if (!this.#storeConverted(field, field.convertJson, value)) this.#addLoss(field, value, JSON.stringify(value))
   }
 
   #storeJson(field: FieldColumn, value: unknown): void {
@@ -256,6 +302,12 @@ export class FieldShaper {
   #beginsChosenField(name: string): boolean {
     return this.#fieldNames.has(name) || [...this.#fieldNames].some((field) => field.startsWith(`${name}.`))
   }
+}
+
+function copiedValuesOf({ type, dataType }: Column): FieldColumn['copies'] {
+  if ((dataType?.kind ?? type) === 'json') return 'containers'
+  if (dataType === undefined) return type === 'string' ? 'both' : null
+  return dataType.kind === 'string' && (dataType.renamedSymbols ?? dataType.timeDigits) === undefined ? 'strings' : null
 }
 
 function isNumber(value: unknown): boolean {

@@ -11,6 +11,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type DecodeResult, isDecoded, lineMembersOf, NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
 import { type Column, type ColumnType, type OutputSchema, REST_COLUMN } from './columns.ts'
@@ -55,6 +56,7 @@ class NdjsonFields {
 
 /** Maximum bytes of a line in addition to key, value and headers. */
 const LINE_OVERHEAD_BYTES = 160
+const OUTLINE = new JsonOutline()
 
 export class NdjsonEncoder implements RecordEncoder {
   readonly #out: ChunkBuffer
@@ -174,6 +176,7 @@ function writeJson(chunk: Buffer, position: number, value: Buffer): number {
 
 function jsonErrorOf(value: Buffer): string | null {
   if (!isUtf8(value)) return 'the value is not UTF-8'
+  if (OUTLINE.scan(value)) return null
   try {
     JSON.parse(value.toString('utf8'))
     return null

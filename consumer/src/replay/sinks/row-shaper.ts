@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { messageOf, type TopicPartition } from '@stratalog/proto'
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { DataObject, DataType, RecordPart, StructType } from '@stratalog/registry'
 import type { FindingsCollector } from '../columnar/findings.ts'
@@ -32,6 +33,7 @@ import { addressesUnion } from './schema-mapping.ts'
 /** The reason that is reported if a value overflows the stack. Parsing and writing JSON are recursive. */
 const TOO_DEEP_REASON = 'the value is nested too deeply to be parsed'
 const RAW_COLUMNS_REASON = 'raw columns were inferred, because too few sampled values have a usable schema or are text'
+const OUTLINE = new JsonOutline()
 
 export class RowShaper {
   readonly columns: readonly Column[]
@@ -130,6 +132,7 @@ export class RowShaper {
   }
 
   #shapeJson(bytes: Buffer, offset: number): string | null {
+    if (isUtf8(bytes) && OUTLINE.scan(bytes) && this.#fields.shapeOutline(OUTLINE, offset)) return this.#storeOverflow()
     const object = parseObject(bytes)
     if (typeof object === 'string') return this.#shapeNonObject(bytes, offset, object)
     try {

@@ -9,6 +9,7 @@
 
 import { StratalogError } from '@stratalog/proto'
 import { doubleOf, int64Of, isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import { isMissingNumber, isMostlyNumeric, isQuotedNumber } from '@stratalog/proto/json-text'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { Column, ColumnType } from './columns.ts'
@@ -19,6 +20,7 @@ import type { Column, ColumnType } from './columns.ts'
  */
 export const INFERRED_FIELDS_MAX = 1_000
 
+const ANY_CONTAINER = {}
 const SMALL_SAMPLE_COUNT = 10_000
 const ID_NAME = /(?:^|[^a-zA-Z])(?:id|ID|Id)$|[a-z](?:Id|ID)$/
 
@@ -71,14 +73,31 @@ export class SchemaInference {
   readonly #fields = new Map<string, FieldValues>()
   objectCount = 0
 
-  /** @param value parsed JSON, or undefined if the value is not JSON. */
+  /** The fields of the last outline, by position. */
+  readonly #last: { readonly name: Buffer; readonly values: FieldValues | undefined }[] = []
+
+  /** @param value parsed JSON, the outline of a plain object, or undefined if the value is not JSON. */
   add(value: unknown): void {
     if (!isJsonObject(value)) return
     this.objectCount++
-    for (const name of Object.keys(value)) {
-      if (!this.#fields.has(name) && this.#fields.size < INFERRED_FIELDS_MAX) this.#fields.set(name, new FieldValues())
-      this.#fields.get(name)?.add(value[name])
+    if (value instanceof JsonOutline) this.#addOutline(value)
+    else for (const name of Object.keys(value)) this.#valuesOf(name)?.add(value[name])
+  }
+
+  #addOutline(outline: JsonOutline): void {
+    for (let index = 0; index < outline.memberCount; index++) {
+      const last = this.#last[index]
+      if (last === undefined || !outline.hasName(index, last.name)) {
+        const name = outline.nameAt(index)
+        this.#last[index] = { name: Buffer.from(name), values: this.#valuesOf(name) }
+      }
+      this.#last[index]!.values?.add(outline.isContainerAt(index) ? ANY_CONTAINER : outline.valueAt(index))
     }
+  }
+
+  #valuesOf(name: string): FieldValues | undefined {
+    if (!this.#fields.has(name) && this.#fields.size < INFERRED_FIELDS_MAX) this.#fields.set(name, new FieldValues())
+    return this.#fields.get(name)
   }
 
   fields(): InferredField[] {

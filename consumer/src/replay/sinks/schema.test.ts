@@ -20,7 +20,7 @@ function inferred(...values: string[]): Record<string, string> {
 function shape(fields: readonly Column[], value: string | null): { reason: string | null; row: readonly Cell[] } {
   const shaper = new RowShaper({ mode: 'json', fields, place: false }, PLACE)
   const reason = shaper.shape(record({ value }))
-  return { reason, row: shaper.row }
+  return { reason, row: shaper.row.map((cell) => (Buffer.isBuffer(cell) ? cell.toString() : cell)) }
 }
 
 test('each field gets the narrowest type that holds its values, in order of first appearance', () => {

@@ -23,6 +23,12 @@ export function spreadsheetText(text: string): string {
   return FORMULA.test(text) || REFORMATTED_NUMBER.test(text) ? `'${text}` : text
 }
 
+/** Whether UTF-8 text begins with a byte, such as a letter or a bracket, that begins no formula or protected cell. */
+export function cannotBeFormula(text: Buffer): boolean {
+  const first = text[0] ?? 0
+  return (first > 0x40 && first < 0x80) || (first > 0xc2 && first < 0xe1) || (first > 0xe3 && first < 0xef)
+}
+
 /** Protects only formulas, and text that looks like a protected cell. */
 function withoutFormula(text: string): string {
   return text.startsWith("'") || (FORMULA.test(text) && !PLAIN_NUMBER.test(text)) ? spreadsheetText(text) : text

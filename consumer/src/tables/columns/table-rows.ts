@@ -5,7 +5,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { schemaKeyOf } from '@stratalog/registry'
 import type { TableField } from '../../replay/columnar/table-type.ts'
 import { type DecodeResult, isDecoded, type PartDecoder } from '../../replay/schemas/decoded-part.ts'
-import type { Column, OutputSchema } from '../../replay/sinks/columns.ts'
+import { type Column, type OutputSchema, POSITION_COLUMNS } from '../../replay/sinks/columns.ts'
 import { type Cell, fitsTextColumn } from '../../replay/sinks/field-cell.ts'
 import { materialize } from '../../replay/sinks/record-encoder.ts'
 import { RowShaper } from '../../replay/sinks/row-shaper.ts'
@@ -42,20 +42,32 @@ export class TableRows {
   #event: ChangeEvent | null = null
   readonly #schema: OutputSchema
   readonly #decoder: PartDecoder
+  readonly #readsKeys: boolean
+  readonly #readsValues: boolean
   /** The last column, if it holds the values that are not objects. */
   readonly #whole: TableField | undefined
   #shaper: RowShaper | null = null
   /** The result of decoding the last record's value. */
   #decoded: DecodeResult = null
 
-  constructor(tableColumns: TableColumns, decoder: PartDecoder) {
+  constructor(tableColumns: TableColumns, decoder: PartDecoder, usedColumns?: readonly string[]) {
+    this.#readsKeys = usedColumns?.includes('_key') ?? true
+    this.#readsValues = usedColumns?.some((name) => !POSITION_COLUMNS.some((each) => each.name === name)) ?? true
     this.observer = new ValueObserver(tableColumns)
     this.fields = rowFieldsOf(tableColumns)
     this.#whole = this.fields.find(({ id }) => tableColumns.notes[id!]?.origin === 'whole')
     const columns = recordStructOf(tableColumns).fields.map(({ name, type, field, role, history }): Column => {
       return { name, field, role, history, type: 'auto', dataType: type }
     })
-    this.#schema = { mode: 'json', fields: columns, place: true, rest: true, envelopes: true, omitsNulls: true }
+    this.#schema = {
+      mode: 'json',
+      fields: columns,
+      place: true,
+      rest: true,
+      envelopes: true,
+      omitsNulls: true,
+      usedColumns,
+    }
     const indexOf = (name: string): number => this.fields.findIndex((field) => field.name === name)
     this.#eventIndexes = {
       position: indexOf(POSITION_FIELD),
@@ -87,8 +99,9 @@ export class TableRows {
 
   /** Returns the record's row, which is reused for the next record. It throws if the decoder does. */
   shape(view: LogRecord): readonly Cell[] {
-    const record = materialize(view)
-    const { value, timestamp } = record
+    const { offset, timestamp, headers } = view
+    const value = this.#readsValues ? view.value : null
+    const record = { offset, timestamp, key: this.#readsKeys ? view.key : null, value, headers }
     const shaper = this.#shaper!
     const { row } = shaper
     // An attempt to parse plain text would cost an exception.

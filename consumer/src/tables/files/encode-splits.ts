@@ -41,6 +41,8 @@ export interface EncodeRequest {
   readonly skipCorrupt?: boolean | undefined
   /** Set for an upsert table, whose deletions and records without a key get no rows. */
   readonly upsert?: Envelope | undefined
+  /** See the field of this name in `OutputSchema`. If it has only built-in columns, values are not read. */
+  readonly usedColumns?: readonly string[] | undefined
   /** Whether all records count as deletions, so that the result has only their keys. Default false. */
   readonly readsOnlyKeys?: boolean | undefined
 }
@@ -89,7 +91,7 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
   const { source, schemaRegistry, signal } = context
   const loader = new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE)
   const decoder = new ReplayDecoder(loader)
-  const rows = new TableRows(columns, decoder)
+  const rows = new TableRows(columns, decoder, request.usedColumns)
   const { observer } = rows
   let files: PartitionFiles | null = new PartitionFiles(
     await loadParquet(PARQUET_HINT),
