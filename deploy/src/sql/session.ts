@@ -9,7 +9,7 @@ import { isTopicId } from '@stratalog/bucket'
 import { formatCount, isStratalogError, messageOf, nearestName, StratalogError } from '@stratalog/proto'
 import { type Engine, queryFailed, quoteName, quoteText, STREAM_FAILED } from './engine.ts'
 import { hasIndirectReferences, Pruning } from './query/pruning.ts'
-import { findReferences, type TableReference } from './query/references.ts'
+import { findReferences, type TableReference, usedColumnsOf } from './query/references.ts'
 import type { Statement } from './query/statements.ts'
 import { allNodes, parseQuery, type SyntaxNode } from './query/syntax-tree.ts'
 import type { Reporter } from './reporter.ts'
@@ -47,7 +47,7 @@ export async function runScript(statements: readonly Statement[], options: Sessi
     checkCopyFormat(statement)
     await options.engine.checkSyntax(statement.text)
   }
-  const session = new Session(options, new Set(statements.flatMap(({ words }) => words)))
+  const session = new Session(options, statements)
   for (const statement of statements) await session.run(statement)
 }
 
@@ -74,17 +74,20 @@ class Session {
   readonly #engine: Engine
   readonly #views: TopicViews
   readonly #scriptWords: ReadonlySet<string>
+  /** Several statements share the files of a topic, which must then have all columns. */
+  readonly #isOnlyStatement: boolean
   /** Whether the syntax tree of a statement shows all its references to topics. */
   #isStateless = true
   #mayHaveTables = false
   /** Of the current statement. */
   #checks: ColumnChecks | null = null
 
-  constructor(options: SessionOptions, scriptWords: ReadonlySet<string>) {
+  constructor(options: SessionOptions, statements: readonly Statement[]) {
     this.#options = options
     this.#engine = options.engine
     this.#views = new TopicViews(options.engine, options.source)
-    this.#scriptWords = scriptWords
+    this.#scriptWords = new Set(statements.flatMap(({ words }) => words))
+    this.#isOnlyStatement = statements.length === 1
   }
 
   async run(statement: Statement): Promise<void> {
@@ -153,7 +156,9 @@ class Session {
     await this.#engine.rows('BEGIN')
     const pruning = new Pruning(this.#engine, query, [...topics.values()].flat())
     try {
-      if (await this.#createPrunedViews(statement, pruning, topics)) return await this.#start(statement.text)
+      const usedColumns = this.#isOnlyStatement ? usedColumnsOf(query) : undefined
+      if (await this.#createPrunedViews(statement, pruning, topics, usedColumns))
+        return await this.#start(statement.text)
     } catch (error) {
       if (!isStratalogError(error, 'QUERY_FAILED')) throw error
       const unseenCount = [...this.#views.current.values()].reduce((sum, data) => sum + data.unseenOffsetCount, 0)
@@ -168,7 +173,12 @@ class Session {
   }
 
   /** Returns false if the conditions cannot be used. */
-  async #createPrunedViews({ queryText }: Statement, pruning: Pruning, topics: TopicReferences): Promise<boolean> {
+  async #createPrunedViews(
+    { queryText }: Statement,
+    pruning: Pruning,
+    topics: TopicReferences,
+    usedColumns: ReadRequest['usedColumns'],
+  ): Promise<boolean> {
     const limit = await pruning.plainLimit()
     for (const [topic, references] of topics) {
       const selection = await pruning.selectionOf(references).catch((error: unknown) => {
@@ -180,7 +190,7 @@ class Session {
       const isDescribed = references.some((reference) => reference.isDescribed)
       let rowBudget = limit === null ? Number.POSITIVE_INFINITY : Math.max(ROW_BUDGET.min, limit)
       for (; ; rowBudget *= ROW_BUDGET.growth) {
-        const request: ReadRequest = { selection, rowBudget, isDescribed }
+        const request: ReadRequest = { selection, rowBudget, isDescribed, usedColumns }
         const { columns, isCutShort } = await this.#views.create(topic, request)
         if (columns.fields.some(({ name }) => pruning.keywords.includes(name.toLowerCase()))) return false
         if (!isCutShort || (await this.#rowCountOf(queryText)) === limit) break

@@ -29,6 +29,26 @@ export function findReferences(query: SyntaxNode): TableReference[] {
   return referencesIn(query, { cteNames: new Set(), isDescribed: false }, [])
 }
 
+/**
+ * Returns the lower-case names of all columns that a query may read, and some other names. Returns undefined if it may
+ * read columns without naming them, or reads `_rest`, which depends on all others.
+ */
+export function usedColumnsOf(query: SyntaxNode): string[] | undefined {
+  const nodes = allNodes(query)
+  const lowerCase = (names: readonly string[]): string[] => names.map((name) => name.toLowerCase())
+  const names = lowerCase(
+    nodes.flatMap(({ column_names = [], using_columns = [] }) => [...column_names, ...using_columns]),
+  )
+  const lastNames = lowerCase(nodes.flatMap(({ column_names = [] }) => column_names.slice(-1)))
+  const readsOthers = (node: SyntaxNode): boolean =>
+    ['STAR', 'POSITIONAL_REFERENCE', 'SHOW_REF', 'PIVOT'].includes(String(node.type)) ||
+    node.ref_type === 'NATURAL' ||
+    // The name of a table stands for its whole row.
+    (node.type === 'BASE_TABLE' &&
+      (node.column_name_alias!.length > 0 || lastNames.includes((node.alias || node.table_name!).toLowerCase())))
+  return names.includes('_rest') || nodes.some(readsOthers) ? undefined : [...new Set(names)]
+}
+
 /** @param conditions those that apply to the rows of `node`, if it is a table or a join. */
 function referencesIn(node: SyntaxNode, outer: Scope, conditions: readonly SyntaxNode[]): TableReference[] {
   if (node.type === 'BASE_TABLE') return tableReference(node, outer, conditions)

@@ -44,6 +44,7 @@ interface Conversion {
   readonly ranges: readonly PartitionOffsetRange[]
   readonly columns: TableColumns
   readonly filter?: ReturnType<typeof timeFilterOf>
+  readonly usedColumns: ReadRequest['usedColumns']
 }
 
 const MIB = 1024 * 1024
@@ -55,6 +56,7 @@ const IN_PROCESS_MAX = { bytes: 8 * MIB, offsetCount: 50_000 }
 /** Errors: those of the source and the registry; `OUTPUT_FAILED`. */
 export async function readLog(part: LogPart, request: ReadRequest, context: LogContext): Promise<LogFiles> {
   const { selection, rowBudget, isDescribed } = request
+  const usedColumns = context.latest ? undefined : request.usedColumns
   const totalOffsetCount = offsetCountOf(part.ranges)
   const selected = await selectRanges(context.source, part.ranges, selection, context.signal)
   const ranges = firstOffsets(selected, rowBudget)
@@ -63,8 +65,8 @@ export async function readLog(part: LogPart, request: ReadRequest, context: LogC
   // Without a sample, a query would fail on an unknown column whenever its conditions select no record.
   const needsSample = offsetCount < totalOffsetCount || filter !== undefined
   const sample = isDescribed ? part.ranges : needsSample ? sampleRanges(part.ranges) : []
-  const { columns } = await convert(part, { ranges: sample, columns: part.columns }, context)
-  const encoded = await convert(part, { ranges, columns, filter }, context)
+  const { columns } = await convert(part, { ranges: sample, columns: part.columns, usedColumns }, context)
+  const encoded = await convert(part, { ranges, columns, filter, usedColumns }, context)
   const seen = filter === undefined ? mergeRanges([...sample, ...ranges]) : sample
   return {
     columns: encoded.columns,
@@ -111,7 +113,7 @@ export function explainWriteError(error: unknown, directory: string): unknown {
 
 async function convert(
   part: LogPart,
-  { ranges, columns, filter }: Conversion,
+  { ranges, columns, filter, usedColumns }: Conversion,
   context: LogContext,
 ): Promise<EncodedTopic & { readonly bytes: number }> {
   const { parallelism, skipCorrupt, directory, reporter, signal } = context
@@ -126,6 +128,7 @@ async function convert(
     columns,
     committedId,
     filter,
+    usedColumns,
     skipCorrupt,
     onDeleted: 'skip',
     isUnpartitioned: true,

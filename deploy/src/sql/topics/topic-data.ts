@@ -11,6 +11,8 @@ export interface ReadRequest {
   readonly rowBudget: number
   /** Whether the columns themselves are the result, so that all records must determine them. */
   readonly isDescribed: boolean
+  /** If set, the lower-case names of the only columns whose values matter. */
+  readonly usedColumns?: readonly string[] | undefined
 }
 
 /** Records of a topic in local Parquet files, each at most once. */

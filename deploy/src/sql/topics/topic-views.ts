@@ -37,7 +37,8 @@ export class TopicViews {
   /** Reads a topic, and creates or replaces its view. */
   async create(topic: string, request: ReadRequest): Promise<TopicData> {
     const data = this.#complete.get(topic) ?? (await this.#source.read(topic, request))
-    if (isEverything(request.selection) && !data.isCutShort) this.#complete.set(topic, data)
+    if (isEverything(request.selection) && !data.isCutShort && request.usedColumns === undefined)
+      this.#complete.set(topic, data)
     await this.#define(topic, data)
     this.current.set(topic, data)
     return data

@@ -168,3 +168,25 @@ test('more is read if a limit is not reached, or if a column is in neither the s
   const { rows, warnings } = await sql.query('select column_name from (describe large) offset 6')
   assert.deepEqual([rows, warnings], [[{ column_name: 'n' }, { column_name: 'rare' }], []])
 })
+
+test('omitting the columns that a query does not name never changes its result', async () => {
+  const value = (n: number): object => ({ n, Name: `é${n % 3}`, user: { id: n % 2 }, note: n % 4 === 0 ? null : 'x' })
+  await sql.createTopic(
+    'wide',
+    [0, 1, 2, 3, 4, 5].map((n) => ({ key: `k${n}`, value: value(n) })),
+  )
+  const queries = [
+    'select count(*) from wide',
+    'select max(_key), max(_offset) from wide',
+    'select name, count(note), sum(user.id::int) from wide group by all order by all',
+    'select w from wide w order by _offset',
+    'select #8 from wide order by _offset',
+    "select max(columns('N.*')) from wide",
+    'select count(*) from wide a join wide b using (note)',
+    'select count(*) from wide a natural join (select 1 as n) b',
+    'select sum(g) from wide t(a, b, c, d, e, f, g)',
+    'select count(*) from (select distinct * exclude (_offset, _timestamp, _key, n) from wide)',
+    'select count(*) from wide where list_bool_or(list_transform([1, 2], x -> x = n))',
+  ]
+  for (const query of queries) assert.equal(await sql.text(query), await sql.text(query, '--no-prune'), query)
+})
