@@ -6,7 +6,8 @@
  * A JSON value that becomes a key, value or header is copied as source text, because parsing would round long numbers.
  * A key loses its white space, so that its identity does not depend on the layout of a file.
  */
-import { type JsonMember, jsonItems, jsonMembers, nearestName, unitHint } from '@stratalog/proto'
+import { type JsonMember, jsonItems, jsonMembers, messageOf, nearestName, unitHint } from '@stratalog/proto'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import { keyJson } from '@stratalog/proto/json-text'
 import type { RecordPart, SchemaKey } from '@stratalog/registry'
 import { CommandError } from '../../diagnostics/command-error.ts'
@@ -85,6 +86,10 @@ export const JSON_ARRAY_HINT = 'add --format json-array to read each item of the
 const LONE_SURROGATE = /\p{Surrogate}/u
 const QUOTED_GUID = /^"[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}"$/i
 const INT32_MAX = 2 ** 31 - 1
+/** `JSON.parse` explains an error best, but needs up to 50 times the memory of a text. */
+const EXPLAINED_BYTES_MAX = 1024 * 1024
+const OPEN_BRACE = 0x7b
+const OUTLINE = new JsonOutline()
 
 export function isJsonInput(rules: InputRules): boolean {
   return !['lines', 'whole'].includes(rules.format) || rules.keyField !== null || (rules.encodedParts?.length ?? 0) > 0
@@ -96,11 +101,10 @@ export function isJsonInput(rules: InputRules): boolean {
  */
 export function readInputRecord(line: Buffer, location: LineLocation, rules: InputRules): InputRecord | null {
   if (!isJsonInput(rules)) return plainRecord(line, location, rules)
-  const text = line.toString()
-  if (text.trim() === '') return null
-  if (rules.format === 'jsonl') return jsonRecord(text, location, rules)
-  if (rules.keyField !== null) return recordWithKeyField(line, text, location, rules)
-  if (rules.format === 'json-lines') checkJson(text, location)
+  if (line[0] !== OPEN_BRACE && line.toString().trim() === '') return null
+  if (rules.format === 'jsonl') return jsonRecord(line, location, rules)
+  if (rules.keyField !== null) return recordWithKeyField(line, location, rules)
+  if (rules.format === 'json-lines') checkJson(line, location)
   const record = plainRecord(line, location, rules)!
   return withJsonParts(record, rules, (part) => String(record[part]))
 }
@@ -120,14 +124,14 @@ function plainRecord(
   return { key: line.subarray(0, at), value, headers, timestamp: undefined, partition }
 }
 
-function recordWithKeyField(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
-  checkJson(text, location)
-  const fieldText = keyTextOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
+function recordWithKeyField(line: Buffer, location: LineLocation, rules: InputRules): InputRecord {
+  const name = rules.keyField ?? ''
+  const fieldText = keyTextOf(lineMembers(line, location, 'it', name), name, location)
   const isCell = rules.format === 'csv' && fieldText.startsWith('"')
   const keyText = isCell ? JSON.stringify(parseJsonString(fieldText).trim()) : fieldText
   const key = bytesOf(keyText, 'key', location)
   const record = { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
-  return withJsonParts(record, rules, (part) => (part === 'key' ? keyText : text))
+  return withJsonParts(record, rules, (part) => (part === 'key' ? keyText : line.toString()))
 }
 
 /** Marks the parts for which the options select a schema. A null key stays null. */
@@ -138,9 +142,8 @@ function withJsonParts(record: InputRecord, rules: InputRules, textOf: (part: Re
   return jsonParts.length === 0 ? record : { ...record, jsonParts }
 }
 
-function jsonRecord(text: string, location: LineLocation, rules: InputRules): InputRecord {
-  checkJson(text, location)
-  const fields = fieldsOf(text, location, 'it')
+function jsonRecord(line: Buffer, location: LineLocation, rules: InputRules): InputRecord {
+  const fields = fieldsOf(lineMembers(line, location, 'it'), location)
   for (const name of fields.keys()) {
     if (JSONL_FIELDS.includes(name) || rules.ignoredFields?.includes(name)) continue
     const nearest = nearestName(name, JSONL_FIELDS)
@@ -154,7 +157,7 @@ function jsonRecord(text: string, location: LineLocation, rules: InputRules): In
   const keyFields =
     rules.keyField === null
       ? fields
-      : new Map([['key', keyTextOf(valueMembers(value, location), rules.keyField, location)]])
+      : new Map([['key', keyTextOf(valueMembers(value, location, rules.keyField), rules.keyField, location)]])
   const jsonKey = readJsonPart(keyFields, 'key', location, rules)
   const jsonValue = readJsonPart(fields, 'value', location, rules)
   const timestamp = readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location)
@@ -206,10 +209,25 @@ function readSchemaKey(fields: Fields, part: RecordPart, location: LineLocation)
  * Returns the members of the JSON object in a record's value. In the input line, the value may be the object itself or
  * a string that contains it, which is how `consume --format json` prints it.
  */
-function valueMembers(value: Buffer | null, location: LineLocation): JsonMember[] {
+function valueMembers(value: Buffer | null, location: LineLocation, path: string): JsonMember[] {
   const text = String(value)
-  if (text.trimStart().startsWith('{')) checkJson(text, location)
-  return membersOf(text, location, 'the value')
+  const isObject = text.trimStart().startsWith('{')
+  return isObject ? lineMembers(value!, location, 'the value', path) : membersOf(text, location, 'the value')
+}
+
+/**
+ * Validates JSON, and returns its members.
+ * @param path if set, members that it cannot lead through may be omitted.
+ */
+function lineMembers(json: Buffer, location: LineLocation, subject: string, path?: string): JsonMember[] {
+  if (!checkJson(json, location).isPlainObject) return membersOf(json.toString(), location, subject)
+  const members: JsonMember[] = []
+  for (let index = 0; index < OUTLINE.memberCount; index++) {
+    const name = OUTLINE.nameAt(index)
+    if (path?.startsWith(name) ?? true) members.push({ name, text: OUTLINE.textAt(index) })
+    if (name === path) break
+  }
+  return members
 }
 
 /**
@@ -246,7 +264,7 @@ function readHeaders(text: string, location: LineLocation): InputHeader[] {
     return members.map(({ name, text: value }) => ({ key: name, value: bytesOf(value, 'header', location) }))
   }
   return jsonItems(text).map((item) => {
-    const header = fieldsOf(item, location, 'a header')
+    const header = fieldsOf(membersOf(item, location, 'a header'), location)
     const key = header.get('key') ?? ''
     if (!key.startsWith('"')) throw invalidLine(location, 'has a header without a string "key"')
     return { key: parseJsonString(key), value: readBytes(header, 'value', location) }
@@ -283,10 +301,10 @@ function childrenOf(text: string): readonly JsonMember[] {
   return text.startsWith('[') ? jsonItems(text).map((item, index) => ({ name: String(index), text: item })) : []
 }
 
-/** Errors: `INPUT_INVALID` if the text is not an object, or has a field twice. */
-function fieldsOf(text: string, location: LineLocation, subject: string): Fields {
+/** Errors: `INPUT_INVALID` if the object has a field twice. */
+function fieldsOf(members: readonly JsonMember[], location: LineLocation): Fields {
   const fields = new Map<string, string>()
-  for (const member of membersOf(text, location, subject)) {
+  for (const member of members) {
     if (fields.has(member.name)) throw invalidLine(location, `has the field ${JSON.stringify(member.name)} twice`)
     fields.set(member.name, member.text)
   }
@@ -309,21 +327,19 @@ function parseJsonString(text: string): string {
 }
 
 export function isJsonText(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
+  return OUTLINE.scan(Buffer.from(text))
 }
 
-/** Errors: `INPUT_INVALID` naming the line. */
-export function checkJson(text: string, location: LineLocation): void {
+/** Returns the outline, which is valid until the next call. Errors: `INPUT_INVALID` naming the line. */
+export function checkJson(json: Buffer, location: LineLocation): JsonOutline {
+  if (OUTLINE.scan(json)) return OUTLINE
+  let reason = `it cannot continue at byte ${OUTLINE.position}`
   try {
-    JSON.parse(text)
+    if (json.length <= EXPLAINED_BYTES_MAX) JSON.parse(json.toString())
   } catch (error) {
-    throw invalidLine(location, `is not JSON: ${error instanceof Error ? error.message : String(error)}`)
+    reason = messageOf(error)
   }
+  throw invalidLine(location, `is not JSON: ${reason}`)
 }
 
 /**

@@ -10,6 +10,9 @@ import { checkJson, invalidLine } from './input-record.ts'
 import { decodeText } from './text-chunks.ts'
 
 const WHITE_SPACE = ' \t\r\n'
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const IS_BRACKET = Uint8Array.from({ length: 0x80 }, (_, code) => Number('[]{}'.includes(String.fromCharCode(code))))
 const FORMAT_HINT = 'the input must be one JSON array; use --format lines for one value per line'
 
 export class JsonReader implements InputReader {
@@ -52,6 +55,7 @@ export class JsonReader implements InputReader {
   *#items(text: string): Generator<Buffer, void, undefined> {
     let start = 0
     for (let at = 0; at < text.length; at++) {
+      if (this.#depth > 0 && !this.#isEscaped) at = this.#skipContent(text, at)
       const char = text[at]!
       if (char === '\n' || (char === '\r' && text[at + 1] !== '\n')) this.#textLine++
       if (this.#expected !== 'rest of item') {
@@ -63,10 +67,24 @@ export class JsonReader implements InputReader {
       this.#pending = ''
       this.#expected = char === ']' ? 'nothing' : 'item'
       if (this.lineNumber <= this.#options.skipLines) continue
-      checkJson(item, this)
-      yield Buffer.from(this.#isSequence && !/[\r\n]/.test(item) ? item : compactJson(item))
+      const bytes = Buffer.from(item)
+      const keepsLayout = !checkJson(bytes, this).hasSpace || (this.#isSequence && !/[\r\n]/.test(item))
+      yield keepsLayout ? bytes : Buffer.from(compactJson(item))
     }
     if (this.#expected === 'rest of item') this.#append(text.slice(start))
+  }
+
+  /** Within brackets, skips to the next character that needs attention, or to the last one. */
+  #skipContent(text: string, from: number): number {
+    let at = from
+    for (let isInString = this.#isInString; at < text.length - 1; at++) {
+      const code = text.charCodeAt(at)
+      if (code === QUOTE) {
+        isInString = !isInString
+        this.#isInString = isInString
+      } else if (code < 0x20 || (isInString ? code === BACKSLASH : IS_BRACKET[code] === 1)) break
+    }
+    return at
   }
 
   /** Reads a character that follows no part of an item. */
