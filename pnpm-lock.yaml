@@ -127,6 +127,9 @@ importers:
 
   bench:
     dependencies:
+      '@duckdb/node-api':
+        specifier: 1.5.5-r.5
+        version: 1.5.5-r.5
       '@platformatic/kafka':
         specifier: 2.12.1
         version: 2.12.1
@@ -157,6 +160,12 @@ importers:
       '@stratalog/registry':
         specifier: 0.6.0
         version: link:../proto/registry
+      ajv:
+        specifier: 8.20.0
+        version: 8.20.0
+      avsc:
+        specifier: 5.7.9
+        version: 5.7.9
       cli-table3:
         specifier: 0.6.5
         version: 0.6.5

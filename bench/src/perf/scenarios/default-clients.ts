@@ -3,6 +3,7 @@
  * library runs with its own default settings. All cases share one cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '@stratalog/broker/testing'
 import { z } from 'zod'
 import { DEFAULT_BATCHING } from '../load/job.ts'
 import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
@@ -11,7 +12,7 @@ import { latencyFigures } from './latency.ts'
 import { busyPercentOf, requestFigures, totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario, MILLION, MS_PER_SECOND, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
-import { type ContenderSample, runEachContender } from './turns.ts'
+import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
 import { untilCompiled } from './warm-up.ts'
 import { writeAndRead } from './write-and-read.ts'
 
@@ -38,6 +39,8 @@ const bulkSchema = z.strictObject({
   writerCount: positiveInteger.default(1),
   /** Compressed values are flights as JSON. Byte counts are those before compression. */
   compression: z.enum(['lz4', 'zstd']).optional(),
+  /** Only for Kafka's Java client. */
+  readsWithTls: z.boolean().default(false),
   warmUpCount: positiveInteger,
   measuredCount: positiveInteger,
 })
@@ -69,10 +72,17 @@ interface CaseRun {
   readonly system: RunningSystem
   readonly load: Omit<SystemLoad, 'kind'>
   readonly scale: number
+  readonly caFile: string
 }
 
-export const defaultClientsScenario = defineScenario(parametersSchema, ({ cells }, context) =>
-  runEachContender(context, async ({ system, directory }) => {
+export const defaultClientsScenario = defineScenario(parametersSchema, async ({ cells }, context) => {
+  using files = new CertificateDirectory()
+  const ca = newCertificateAuthority()
+  const server = newServerCertificate(ca)
+  files.write({ cert: `${server.key}\n${server.certificate}`, ca: ca.certificate })
+  const { 'tls.cert.file': file, 'tls.ca.file': caFile } = files.settings
+  const usesTls = cells.some((cell) => cell.kind === 'bulk' && cell.readsWithTls)
+  const measure = async ({ system, directory }: Turn): Promise<ContenderSample[]> => {
     const samples: ContenderSample[] = []
     for (const [index, cell] of cells.entries()) {
       const { name, valueBytes, partitionCount, keyCount, placement, kafkaSettings } = cell
@@ -90,13 +100,14 @@ export const defaultClientsScenario = defineScenario(parametersSchema, ({ cells 
           kafkaSettings,
           recordCount: 0,
         }
-        return await measureCase(cell, { system, load, scale: context.scale })
+        return await measureCase(cell, { system, load, scale: context.scale, caFile })
       })
       samples.push({ cell: name, figures })
     }
     return samples
-  }),
-)
+  }
+  return await runEachContender(context, measure, usesTls ? { certificate: { file } } : {})
+})
 
 function measureCase(cell: z.infer<typeof caseSchema>, run: CaseRun): Promise<Figures> {
   switch (cell.kind) {
@@ -111,7 +122,10 @@ function measureCase(cell: z.infer<typeof caseSchema>, run: CaseRun): Promise<Fi
   }
 }
 
-async function measureBulk(cell: z.infer<typeof bulkSchema>, { system, load, scale }: CaseRun): Promise<Figures> {
+async function measureBulk(
+  cell: z.infer<typeof bulkSchema>,
+  { system, load, scale, caFile }: CaseRun,
+): Promise<Figures> {
   const warmUpCount = Math.ceil(cell.warmUpCount * scale)
   const { compression, writerCount } = cell
   const bulk = { ...load, writerCount, warmUpCount, recordCount: warmUpCount + Math.ceil(cell.measuredCount * scale) }
@@ -122,7 +136,9 @@ async function measureBulk(cell: z.infer<typeof bulkSchema>, { system, load, sca
   }
   const written = await system.runLoad({ ...bulk, ...compressed, kind: 'produce' })
   if (written === null) return {}
-  const read = await system.runLoad({ ...bulk, kind: 'consume', uncountedReadings: 1 })
+  const tls = { 'security.protocol': 'SSL', 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': caFile }
+  const kafkaSettings = { ...load.kafkaSettings, ...(cell.readsWithTls && tls) }
+  const read = await system.runLoad({ ...bulk, kafkaSettings, kind: 'consume', uncountedReadings: 1 })
   return { ...loadFigures('write', written), ...loadFigures('read', read) }
 }
 

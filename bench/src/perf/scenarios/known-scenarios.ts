@@ -3,6 +3,7 @@ import { cloudVolumeScenario } from './cloud-volume.ts'
 import { compactionScenario } from './compaction.ts'
 import { defaultClientsScenario } from './default-clients.ts'
 import { failoverScenario } from './failover.ts'
+import { featuresScenario } from './features.ts'
 import { kafkaImportScenario } from './kafka-import.ts'
 import { keyCallsScenario, keyNeighboursScenario, keyScaleScenario } from './keys.ts'
 import { latencyScenario } from './latency.ts'
@@ -24,6 +25,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   compaction: compactionScenario,
   'default-clients': defaultClientsScenario,
   failover: failoverScenario,
+  features: featuresScenario,
   'kafka-import': kafkaImportScenario,
   'key-calls': keyCallsScenario,
   'key-neighbours': keyNeighboursScenario,

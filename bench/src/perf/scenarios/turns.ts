@@ -31,7 +31,7 @@ export type ContenderSample = Pick<Sample, 'cell' | 'figures' | 'series'>
 
 type MeasureTurn = (contender: Contender, round: number) => Promise<readonly ContenderSample[]>
 
-interface TurnSetUp extends Pick<StartOptions, 'tiering'> {
+interface TurnSetUp extends Pick<StartOptions, 'tiering' | 'certificate'> {
   /** Each server gets one of these volumes. They are disposed of with the turn. */
   readonly volumes?: ModelVolumes
 }
@@ -120,6 +120,7 @@ export function runTurn(
       brokerSettings,
       nodeFlags,
       tiering: setUp.tiering,
+      certificate: setUp.certificate,
     }
     await using volumes = setUp.volumes
     const prepareDataDirectory = volumes && ((path: string) => volumes.attach(path))

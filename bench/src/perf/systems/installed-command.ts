@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
-const CLI_PATH = join(ROOT, 'deploy', 'dist', 'main.js')
+export const CLI_PATH: string = join(ROOT, 'deploy', 'dist', 'main.js')
 /** A Node module hook that makes a process load the bundle of its program. `npm test` uses it too. */
 const MODULE_HOOK_PATH = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
 const BUNDLE_SCRIPT = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')

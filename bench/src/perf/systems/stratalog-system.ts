@@ -45,7 +45,7 @@ export const stratalogSystem: SystemKind = {
       basePort: 0,
       // The brokers compete with the clients for the cores on the same terms as the other systems' servers.
       isDetached: false,
-      settings: { 'log.level': 'warn', ...tieringSettings(options), ...brokerSettings },
+      settings: { 'log.level': 'warn', ...tieringSettings(options), ...tlsSettings(options), ...brokerSettings },
       nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
     })
     return new StratalogSystem(cluster, options)
@@ -125,6 +125,10 @@ class StratalogSystem implements CrashableSystem {
     await this.cluster.stop()
     process.off('exit', this.#killAtExit)
   }
+}
+
+function tlsSettings({ certificate }: StartOptions): Record<string, string> {
+  return certificate ? { tls: 'optional', 'tls.cert.file': certificate.file, 'tls.key.file': certificate.file } : {}
 }
 
 function tieringSettings({ tiering, directory }: StartOptions): Record<string, string> {

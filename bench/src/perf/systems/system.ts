@@ -52,8 +52,15 @@ export interface StartOptions {
   readonly nodeFlags: readonly string[]
   /** If set, Stratalog and Kafka have tiered storage in a subdirectory of `directory`. */
   readonly tiering?: TieringOptions | undefined
+  /** If set, Stratalog and Kafka also accept TLS with this certificate. */
+  readonly certificate?: ServerCertificate | undefined
   /** Stratalog and Kafka call it for each server's data directory before they use it. It may create the directory. */
   readonly prepareDataDirectory?: ((path: string) => Promise<void>) | undefined
+}
+
+export interface ServerCertificate {
+  /** A PEM file with the key and the certificate. */
+  readonly file: string
 }
 
 export interface TieringOptions {

@@ -29,11 +29,12 @@ export const kafkaSystem: SystemKind = {
 
 async function startKafka(servers: ServerGroup, options: StartOptions): Promise<RunningCompetitor> {
   const { directory, brokerCount } = options
-  const ports = await freePorts(brokerCount * 2)
+  const ports = await freePorts(brokerCount * 3)
   const nodes = Array.from({ length: brokerCount }, (_, index) => ({
     id: index + 1,
-    brokerPort: ports[index * 2]!,
-    controllerPort: ports[index * 2 + 1]!,
+    brokerPort: ports[index * 3]!,
+    controllerPort: ports[index * 3 + 1]!,
+    ...(options.certificate && { tls: { port: ports[index * 3 + 2]!, file: options.certificate.file } }),
     dataDirectory: join(directory, `node-${index + 1}`),
   }))
   // This broker-wide setting also covers Kafka's internal topics, where share groups store their acknowledgements.
@@ -63,7 +64,11 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
       admin.createTopic({ ...topic, configs: { ...configs, ...topic.configs }, replicationFactor: brokerCount }),
     leaderOf: async (topic) => nameOf(await admin.leaderOf(topic)),
     untilReplicated: (topic) => admin.waitForReplicas(topic),
-    load: (load, signal) => runJavaLoad(load, { address, directory, serverPids: servers.pids(), signal }),
+    load: (load, signal) => {
+      const usesTls = load.kafkaSettings?.['security.protocol'] === 'SSL'
+      const target = usesTls ? `127.0.0.1:${nodes[0]!.tls!.port}` : address
+      return runJavaLoad(load, { address: target, directory, serverPids: servers.pids(), signal })
+    },
   }
 }
 

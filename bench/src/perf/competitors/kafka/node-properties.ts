@@ -5,6 +5,8 @@ export interface KafkaNode {
   readonly brokerPort: number
   readonly controllerPort: number
   readonly dataDirectory: string
+  /** A further listener, with the PEM file of its key and certificate. */
+  readonly tls?: { readonly port: number; readonly file: string }
 }
 
 const HOST = '127.0.0.1'
@@ -25,15 +27,18 @@ export function nodeProperties(node: KafkaNode, cluster: readonly KafkaNode[]): 
   const voters = cluster.map(({ id, controllerPort }) => `${id}@${HOST}:${controllerPort}`)
   const replicas = Math.min(cluster.length, REPLICAS_MAX)
   const minInSyncReplicas = majorityOf(replicas)
+  const { tls } = node
+  const tlsListener = tls ? `,SSL://${HOST}:${tls.port}` : ''
   return {
     'process.roles': 'broker,controller',
     'node.id': node.id,
     'controller.quorum.voters': voters.join(','),
-    listeners: `PLAINTEXT://${HOST}:${node.brokerPort},CONTROLLER://${HOST}:${node.controllerPort}`,
-    'advertised.listeners': `PLAINTEXT://${HOST}:${node.brokerPort}`,
+    listeners: `PLAINTEXT://${HOST}:${node.brokerPort},CONTROLLER://${HOST}:${node.controllerPort}${tlsListener}`,
+    'advertised.listeners': `PLAINTEXT://${HOST}:${node.brokerPort}${tlsListener}`,
     'controller.listener.names': 'CONTROLLER',
     'inter.broker.listener.name': 'PLAINTEXT',
-    'listener.security.protocol.map': `PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT`,
+    'listener.security.protocol.map': `PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT${tls ? ',SSL:SSL' : ''}`,
+    ...(tls && { 'ssl.keystore.type': 'PEM', 'ssl.keystore.location': tls.file }),
     'log.dirs': node.dataDirectory,
     'default.replication.factor': replicas,
     'min.insync.replicas': minInSyncReplicas,
