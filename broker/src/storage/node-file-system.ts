@@ -156,9 +156,10 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async space(path: string): Promise<DiskSpace | null> {
-    const { bsize, blocks, bavail } = await fs.promises.statfs(path)
+    // `bsize` is the preferred size of a transfer, which differs on virtiofs. Older Node versions report nothing else.
+    const { bsize, frsize = bsize, blocks, bavail } = await fs.promises.statfs(path)
     // Some virtual file systems report 0.
-    return blocks === 0 ? null : { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+    return blocks === 0 ? null : { freeBytes: bavail * frsize, totalBytes: blocks * frsize }
   }
 
   async #open(path: string, flags: number, syncs: DeviceSyncs | null = this.#syncs): Promise<FileHandle> {

@@ -12,7 +12,12 @@ export function openFilesLimit(): number {
 }
 
 function readLimit(): number {
-  const { userLimits } = process.report.getReport() as { userLimits?: { open_files?: { soft: number | string } } }
+  // Otherwise the report looks up the host names of all open sockets, on the main thread.
+  const report = process.report as NodeJS.ProcessReport & { excludeNetwork?: boolean }
+  const { excludeNetwork = false } = report
+  report.excludeNetwork = true
+  const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft: number | string } } }
+  report.excludeNetwork = excludeNetwork
   const soft = userLimits?.open_files?.soft ?? UNREPORTED_LIMIT
   return typeof soft === 'number' ? soft : Number.POSITIVE_INFINITY
 }

@@ -1,12 +1,13 @@
 /**
- * The topics that get no new standby replicas for now, because a backup is being restored into them. The membership change
- * would take an offset that the backup needs. Each hold expires, so that an interrupted restore leaves none behind.
+ * The topics into which a backup is being restored. They get no new standby replicas, and a new leader waits for the next
+ * batch, because a control batch would take an offset that the backup needs. Each hold expires, so that an interrupted
+ * restore leaves none behind.
  */
 import type { Clock } from '../runtime/clock.ts'
 
 const HOLD_MS = 30_000
 
-export class StandbyHolds {
+export class RestoreHolds {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** By topic name, in monotonic time. */
   readonly #endsMs = new Map<string, number>()
