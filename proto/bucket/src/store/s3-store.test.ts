@@ -45,6 +45,8 @@ test('each error response is mapped for every kind of request, and none means "m
     [{ type: 'error', status: 500 }, 'BUCKET_UNAVAILABLE', /InternalError/],
     [{ type: 'error', status: 429, code: 'TooManyRequests' }, 'BUCKET_UNAVAILABLE', /HTTP 429/],
     [{ type: 'error', status: 400, code: 'RequestTimeout' }, 'BUCKET_UNAVAILABLE', /RequestTimeout/],
+    [{ type: 'error', status: 400, code: 'ThrottlingException' }, 'BUCKET_UNAVAILABLE', /ThrottlingException/],
+    [{ type: 'error', status: 400, code: 'KMS.ThrottlingException' }, 'BUCKET_UNAVAILABLE', /ThrottlingException/],
     [{ type: 'error', status: 403 }, 'BUCKET_REQUEST_REJECTED', /AccessDenied \(HTTP 403\)/],
     [{ type: 'error', status: 400, code: 'ExpiredToken' }, 'BUCKET_REQUEST_REJECTED', /ExpiredToken/],
     [{ type: 'error', status: 404, code: 'NoSuchBucket' }, 'BUCKET_REQUEST_REJECTED', /NoSuchBucket/],

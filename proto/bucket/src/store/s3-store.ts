@@ -49,8 +49,9 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'IncompleteBody',
   'OperationAborted',
   'RequestTimeout',
-  'SlowDown',
 ])
+/** S3 passes on the throttling of KMS with status 400, and so do STS and some other stores. */
+const THROTTLING_CODE = /Throttl|SlowDown|TooManyRequests|(Request|Bandwidth)LimitExceeded/
 const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([408, 409, 429])
 /** Not Implemented and Insufficient Storage. */
 const PERMANENT_SERVER_STATUSES: ReadonlySet<number> = new Set([501, 507])
@@ -351,7 +352,7 @@ function hintOf(storeCode: string, kind: RequestKind, { addressing, encryption }
 
 function isTransient(storeCode: string, status: number | null): boolean {
   if (status === null) return storeCode !== 'CredentialsProviderError' && !TLS_ERROR.test(storeCode)
-  if (TRANSIENT_CODES.has(storeCode) || TRANSIENT_STATUSES.has(status)) return true
+  if (TRANSIENT_CODES.has(storeCode) || THROTTLING_CODE.test(storeCode) || TRANSIENT_STATUSES.has(status)) return true
   // A response with status 200 can have an error or invalid XML in its body.
   return status < 300 || (status >= 500 && !PERMANENT_SERVER_STATUSES.has(status))
 }
