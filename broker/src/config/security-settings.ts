@@ -91,7 +91,7 @@ export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Set
     "Expected value of a token's `iss` claim. Required for token authentication.",
   ),
   'sasl.oauthbearer.expected.audience': text({ default: '' }).describe(
-    "Comma-separated audiences, one of which must be in a token's `aud` claim. Required for token authentication.",
+    "Comma-separated audiences, one of which must be in a token's `aud` claim, or without one, in `client_id` or `azp`. Required for token authentication.",
   ),
   'sasl.oauthbearer.sub.claim.name': text({ default: 'sub', pattern: /^.+$/, allowed: 'the name of a claim' }).describe(
     'Token claim that contains the user name.',

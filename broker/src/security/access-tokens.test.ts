@@ -67,6 +67,13 @@ test('a valid token yields its user and expiry', async () => {
   tokens.close()
 })
 
+test('a token without an audience is accepted for the client that it was issued to', async () => {
+  const { tokens } = await start()
+  for (const claim of ['client_id', 'azp'])
+    assert.ok('user' in (await tokens.check(token({ aud: undefined, [claim]: CLAIMS.aud }))))
+  tokens.close()
+})
+
 test('invalid tokens are rejected', async () => {
   const { tokens } = await start()
   const unsigned = `${part({ alg: 'none' })}.${part(CLAIMS)}.`
@@ -75,6 +82,8 @@ test('invalid tokens are rejected', async () => {
   const bad: Record<string, string> = {
     'for another audience': token({ aud: 'other' }),
     'without an audience': token({ aud: undefined }),
+    'of another client': token({ aud: undefined, client_id: 'other' }),
+    'of this client, for another audience': token({ aud: 'other', client_id: CLAIMS.aud }),
     'from another issuer': token({ iss: 'https://issuer/' }),
     'with an unknown key': token({}, { kid: 'new' }),
     'signed with another key': token({}, {}, other.privateKey),

@@ -23,7 +23,7 @@ export const TOKEN_ALGORITHMS: readonly string[] = [
 
 export interface TokenRules {
   readonly issuer: string
-  /** The accepted audiences. A token must name at least one of them. */
+  /** The accepted audiences. A token must name one of them in `aud`, or else as the client that it was issued to. */
   readonly audiences: readonly string[]
   readonly userClaim: string
   /** How far the issuer's clock may be ahead. */
@@ -56,7 +56,6 @@ export class TokenKeySet {
     const options: JWTVerifyOptions = {
       algorithms: [...TOKEN_ALGORITHMS],
       issuer: rules.issuer,
-      audience: [...rules.audiences],
       requiredClaims: ['exp', 'iat'],
       clockTolerance: rules.clockSkewMs / 1000,
       currentDate: new Date(nowMs),
@@ -94,6 +93,10 @@ function publicPart(key: Readonly<Record<string, unknown>> | null): JWK {
 
 /** Performs the checks that `jose` omits, and returns the token's user and expiry if they pass. */
 function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): TokenResult {
+  const audience = claims.aud ?? claims['client_id'] ?? claims['azp']
+  if (audience === undefined) return { refusal: 'the token has no claim "aud", "client_id" or "azp"' }
+  if (!rules.audiences.some((each) => [audience].flat().includes(each)))
+    return { refusal: 'the token is for another audience' }
   const user = claims[rules.userClaim]
   const expiresAtMs = claims.exp! * 1000
   if (typeof user !== 'string' || user === '') {
@@ -127,7 +130,6 @@ function resultOfError(error: unknown): TokenResult {
 function claimErrorMessage({ claim, reason }: errors.JWTClaimValidationFailed): string {
   if (reason === 'missing') return `the token has no claim "${claim}"`
   if (claim === 'iss') return 'the token is from another issuer'
-  if (claim === 'aud') return 'the token is for another audience'
   if (claim === 'nbf' && reason === 'check_failed') return 'the token is not valid yet'
   return `the token's claim "${claim}" is invalid`
 }
