@@ -5,7 +5,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { schemaKeyOf } from '@stratalog/registry'
 import type { TableField } from '../../replay/columnar/table-type.ts'
 import { type DecodeResult, isDecoded, type PartDecoder } from '../../replay/schemas/decoded-part.ts'
-import { type Column, type OutputSchema, POSITION_COLUMNS } from '../../replay/sinks/columns.ts'
+import type { Column, OutputSchema } from '../../replay/sinks/columns.ts'
 import { type Cell, fitsTextColumn } from '../../replay/sinks/field-cell.ts'
 import { materialize } from '../../replay/sinks/record-encoder.ts'
 import { RowShaper } from '../../replay/sinks/row-shaper.ts'
@@ -52,7 +52,7 @@ export class TableRows {
 
   constructor(tableColumns: TableColumns, decoder: PartDecoder, usedColumns?: readonly string[]) {
     this.#readsKeys = usedColumns?.includes('_key') ?? true
-    this.#readsValues = usedColumns?.some((name) => !POSITION_COLUMNS.some((each) => each.name === name)) ?? true
+    this.#readsValues = usedColumns?.length !== 0
     this.observer = new ValueObserver(tableColumns)
     this.fields = rowFieldsOf(tableColumns)
     this.#whole = this.fields.find(({ id }) => tableColumns.notes[id!]?.origin === 'whole')

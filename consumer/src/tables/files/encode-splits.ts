@@ -41,7 +41,7 @@ export interface EncodeRequest {
   readonly skipCorrupt?: boolean | undefined
   /** Set for an upsert table, whose deletions and records without a key get no rows. */
   readonly upsert?: Envelope | undefined
-  /** See the field of this name in `OutputSchema`. If it has only built-in columns, values are not read. */
+  /** See the field of this name in `OutputSchema`. If it is empty, values are not read. */
   readonly usedColumns?: readonly string[] | undefined
   /** Whether all records count as deletions, so that the result has only their keys. Default false. */
   readonly readsOnlyKeys?: boolean | undefined

@@ -1,5 +1,5 @@
 /** Finds a query's references to tables, each with the conditions that a row must meet to affect the result. */
-import { allNodes, childrenOf, type SyntaxNode } from './syntax-tree.ts'
+import { allNodes, childrenOf, columnNamesOf, type SyntaxNode } from './syntax-tree.ts'
 
 export interface TableReference {
   /** As written. It may also be a file, a table that the script has created, or a recursive CTE. */
@@ -36,10 +36,8 @@ export function findReferences(query: SyntaxNode): TableReference[] {
 export function usedColumnsOf(query: SyntaxNode): string[] | undefined {
   const nodes = allNodes(query)
   const lowerCase = (names: readonly string[]): string[] => names.map((name) => name.toLowerCase())
-  const names = lowerCase(
-    nodes.flatMap(({ column_names = [], using_columns = [] }) => [...column_names, ...using_columns]),
-  )
-  const lastNames = lowerCase(nodes.flatMap(({ column_names = [] }) => column_names.slice(-1)))
+  const names = lowerCase(nodes.flatMap(columnNamesOf))
+  const lastNames = lowerCase(nodes.flatMap((node) => columnNamesOf(node).slice(-1)))
   const readsOthers = (node: SyntaxNode): boolean =>
     ['STAR', 'POSITIONAL_REFERENCE', 'SHOW_REF', 'PIVOT'].includes(String(node.type)) ||
     node.ref_type === 'NATURAL' ||

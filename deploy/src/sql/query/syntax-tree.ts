@@ -40,6 +40,9 @@ export interface SyntaxNode {
   readonly class?: string
   readonly column_names?: readonly string[]
   readonly function_name?: string
+  /** These qualify a function, but are the column of a call such as `name.upper()`. */
+  readonly catalog?: string
+  readonly schema?: string
   readonly children?: readonly SyntaxNode[]
   readonly child?: SyntaxNode
   readonly order_bys?: SyntaxNode
@@ -89,4 +92,14 @@ export function allNodes(root: SyntaxNode): SyntaxNode[] {
   const nodes = [root]
   for (const node of nodes) for (const child of childrenOf(node)) nodes.push(child)
   return nodes
+}
+
+/** The parts of a name that may refer to a column, or the columns of a join's USING. */
+export function columnNamesOf({
+  column_names,
+  using_columns,
+  catalog = '',
+  schema = '',
+}: SyntaxNode): readonly string[] {
+  return column_names ?? using_columns ?? [catalog, schema].filter((name) => name !== '')
 }

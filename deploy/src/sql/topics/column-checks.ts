@@ -5,7 +5,7 @@ import { MISSING_NUMBER } from '@stratalog/proto/json-text'
 import { type Engine, queryFailed, quoteName, quoteText } from '../engine.ts'
 import { type ComparedValue, comparedValues, pathOf, refersTo } from '../query/compared-values.ts'
 import type { Statement } from '../query/statements.ts'
-import { allNodes, type SyntaxNode } from '../query/syntax-tree.ts'
+import { allNodes, columnNamesOf, type SyntaxNode } from '../query/syntax-tree.ts'
 import { checkTimeOrder } from './time-order.ts'
 import type { TopicData } from './topic-data.ts'
 
@@ -24,9 +24,7 @@ export class ColumnChecks {
     this.#engine = engine
     this.#statement = statement
     this.#compared = query && comparedValues(query)
-    this.#names = query
-      ? allNodes(query).flatMap((node) => node.column_names ?? node.using_columns ?? [])
-      : statement.words
+    this.#names = query ? allNodes(query).flatMap(columnNamesOf) : statement.words
   }
 
   /** Checks the columns that a script may also have copied to a table of its own. Errors: QUERY_FAILED. */

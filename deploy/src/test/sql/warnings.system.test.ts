@@ -137,6 +137,7 @@ test('a name that may mean two fields is an error', async () => {
   await sql.createTopic('cases', [{ value: { Id: 1, id: 2, _offset: 7, _partition: 8 } }])
   await assertFails('select id from cases', /column id of cases is ambiguous.*\nhint: .*"id_".*"Id"/)
   await assertFails('select _offset from cases', /ambiguous/)
+  await assertFails('select id.abs() from cases', /ambiguous/)
   await assertFails('select _partition from cases', /ambiguous/)
   const { rows } = await sql.query('select Id, id_, "_offset", _offset_ from cases')
   assert.deepEqual(rows, [{ Id: 1, id_: 2, _offset: 0, _offset_: 7 }])
