@@ -53,7 +53,9 @@ function safeLengthOf(source: string): number {
   const countOf = (pattern: RegExp): number => shape.match(pattern)?.length ?? 0
   const choiceCount = countOf(/[|?]/g)
   const repeatCount = countOf(/[*+{]/g)
-  if (/\)[*+{]/.test(shape) && choiceCount + repeatCount > 1) return 8
+  // With a count, even the empty text can take as many steps as the pattern asks for.
+  if (/\)[*+{]/.test(shape) && choiceCount + repeatCount > 1)
+    return shape.includes('){') || choiceCount + repeatCount > 4 ? -1 : 8
   const degree = repeatCount + (/^\^[^|]*$/.test(shape) ? 0 : 1)
   return Math.floor((UNLIMITED_STEPS_MAX / 2 ** choiceCount) ** (1 / Math.max(1, degree)))
 }
