@@ -20,9 +20,9 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
   const title = annotation(root, 'title')
   const declaredType = declaredTypeOf(root)
   let validator: Validator | undefined
-  const check: Validator['check'] = (value, text, isExact) => {
+  const check: Validator['check'] = (value, text, isParsed) => {
     validator ??= new Validator(root, exactSources)
-    validator.check(value, text, isExact)
+    validator.check(value, text, isParsed)
   }
   const validate = (payload: Buffer): void => {
     const { value, text } = parsePayload(payload)
@@ -45,7 +45,7 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
     plainText(input) {
       if (!isPlainJson(input, VALUE_DEPTH_MAX)) return null
       const text = JSON.stringify(input)
-      check(input, text, true)
+      check(input, text, false)
       return text
     },
     encode(value) {

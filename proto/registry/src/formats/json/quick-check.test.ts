@@ -68,3 +68,9 @@ test('the compiled checks accept the values that the library accepts', () => {
     { numRuns: 300 },
   )
 })
+
+test('a property that JSON omits does not satisfy a schema', () => {
+  const hidden = Object.defineProperty({}, 'a', { value: 1 })
+  for (const schema of [{ required: ['a'] }, { allOf: [{ required: ['a'] }] }])
+    assert.throws(() => codecOf(schema).plainText!(hidden), /"a"|'a'| a\b/)
+})

@@ -25,6 +25,8 @@ export class Validator {
   readonly #slowestPattern: BoundedPattern | null
   /** The length of the current value's text. */
   #textLength = 0
+  /** If false, the current value may have properties that its text omits, which the library would see. */
+  #isParsed = true
 
   /** Errors: ValueError if the schema has a constraint that cannot be checked. */
   constructor(root: SchemaNode, exactSources: ExactCopies) {
@@ -34,21 +36,22 @@ export class Validator {
     this.#isAlwaysStepwise = this.#schemas.hasReferences || exactSources.size > 0
     const patterns = Array.from(this.#schemas.patterns, (source) => new BoundedPattern(new RegExp(source, 'u')))
     this.#slowestPattern = patterns.sort((a, b) => a.safeLength - b.safeLength)[0] ?? null
-    const isValid = (node: SchemaNode, value: unknown): boolean => this.#failures(node, value, false).length === 0
+    const isValid = (node: SchemaNode, value: unknown): boolean =>
+      this.#failures(node, this.#isParsed ? value : JSON.parse(JSON.stringify(value)), false).length === 0
     this.#quickCheck = exactSources.size > 0 ? null : quickCheckOf(root, isValid)
   }
 
   /**
    * Errors: ValueError.
-   * @param value the result of `JSON.parse(text)`.
-   * @param isExact whether it is known that no number was rounded.
+   * @param isParsed whether `value` is the result of `JSON.parse(text)`, rather than the source of `text`.
    */
-  check(value: unknown, text: string, isExact = false): void {
+  check(value: unknown, text: string, isParsed = true): void {
     try {
       this.#textLength = text.length
-      const exact = isExact ? value : withExactNumbers(value, text)
+      this.#isParsed = isParsed
+      const exact = isParsed ? withExactNumbers(value, text) : value
       if (exact === value && this.#quickCheck?.(value) === true) return
-      const failures = this.#failures(this.#root, exact, exact !== value)
+      const failures = this.#failures(this.#root, isParsed ? exact : JSON.parse(text), exact !== value)
       if (failures.length > 0) throw errorOf(failures)
     } catch (error) {
       if (error instanceof URIError) throw new ValueError('a property name is not valid Unicode')
