@@ -89,10 +89,17 @@ export class SchemaInference {
       const last = this.#last[index]
       if (last === undefined || !outline.hasName(index, last.name)) {
         const name = outline.nameAt(index)
+        if (!this.#fields.has(name) && this.#fields.size < INFERRED_FIELDS_MAX) this.#addFields(outline)
         this.#last[index] = { name: Buffer.from(name), values: this.#valuesOf(name) }
       }
       this.#last[index]!.values?.add(outline.isContainerAt(index) ? ANY_CONTAINER : outline.valueAt(index))
     }
+  }
+
+  /** In the order of a parsed object, which begins with the names that are integers. */
+  #addFields(outline: JsonOutline): void {
+    const entries = Array.from({ length: outline.memberCount }, (_, index) => [outline.nameAt(index), null])
+    for (const name of Object.keys(Object.fromEntries(entries))) this.#valuesOf(name)
   }
 
   #valuesOf(name: string): FieldValues | undefined {

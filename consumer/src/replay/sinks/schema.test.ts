@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { JsonOutline } from '@stratalog/proto/json-outline'
 import { record } from '../test/sink-records.ts'
 import { type Column, checkSchema, columnsOf, nameColumns, type OutputSchema, parseFields } from './columns.ts'
 import type { Cell } from './field-cell.ts'
@@ -39,6 +40,16 @@ test('each field gets the narrowest type that holds its values, in order of firs
   assert.deepEqual(inferred('{"a":9007199254740993}'), { a: 'int64' })
   assert.deepEqual(inferred('{"a":9007199254740993}', '{"a":0.5}'), { a: 'string' }, 'a double would lose a digit')
   assert.deepEqual(inferred('{"a":99999999999999999999}'), { a: 'string' }, 'beyond 64 bits')
+})
+
+test('an outline gives the same order of fields as a parsed object', () => {
+  const [inference, outline] = [new SchemaInference(), new JsonOutline()]
+  assert.ok(outline.scan(Buffer.from('{"country":"PT","2024":1,"2023":2}')))
+  inference.add(outline)
+  assert.deepEqual(
+    inference.fields().map(({ name }) => name),
+    ['2023', '2024', 'country'],
+  )
 })
 
 test('every field gets a column name that is unique, ignoring case', () => {
