@@ -46,9 +46,9 @@ class MemoryPartition implements ReadablePartition {
     return this.#listeners.size
   }
 
-  write(value: string): void {
+  write(value: string, headerCount = 0): void {
     const builder = new RecordBatchBuilder()
-    builder.append({ value })
+    builder.append({ value, headers: Array.from({ length: headerCount }, () => ({ key: '', value: null })) })
     const batch = builder.buildSync()
     stampBatch(batch, 0, this.#batches.length, 1)
     this.#batches.push(batch)
@@ -155,6 +155,18 @@ test('a waiting read holds no memory, and leaks nothing when its client disconne
     partitions.map(({ listenerCount }) => listenerCount),
     [0, 0, 0],
   )
+})
+
+test('a stored record with too many headers is refused, with the offset after it', async () => {
+  const { local, budget, partitions } = new Leader()
+  for (const headerCount of [10_001, 10_000]) partitions[0]!.write('a', headerCount)
+  const read = async (offset: number): Promise<PartitionRecords> => {
+    const request = { ...requestOf({}), queries: [queryOf(0, { offset })] }
+    return (await local.fetch(request, new FetchAccount(budget).open(), new AbortController().signal))[0]!
+  }
+  const { error } = await read(0)
+  assert.deepEqual([error?.code, error?.metadata['nextOffset']], ['INVALID_RECORD', '1'])
+  assert.equal((await read(1)).records.length, 1)
 })
 
 test('partitions take turns when a response is limited to one record', async () => {

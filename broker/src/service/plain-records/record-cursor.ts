@@ -1,5 +1,6 @@
 /** Iterates over the records of batches for the broker's own readers. It checks CRC and compression as a consumer would. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { StratalogError } from '@stratalog/proto'
 import {
   type BatchHeader,
   CorruptMessageError,
@@ -18,6 +19,19 @@ const RECORDS_PER_TIME_CHECK = 16
 
 /** Returns false to stop before the record. @param records its reader, which is positioned at its end. */
 export type RecordVisitor = (record: RecordView, records: RecordReader) => boolean
+
+/** Returns the error for a record whose headers must not be read. Releases before 0.6.0 accepted any number. */
+export function headerCountError({ offset, headerCount }: RecordView): StratalogError | null {
+  if (headerCount <= HEADER_COUNT_MAX) return null
+  return new StratalogError(
+    'INVALID_RECORD',
+    `the record at offset ${offset} has more than ${HEADER_COUNT_MAX} headers`,
+    {
+      metadata: { offset: String(offset), nextOffset: String(offset + 1) },
+      hint: `Read it with a consumer, or continue at offset ${offset + 1}.`,
+    },
+  )
+}
 
 export class RecordCursor {
   /** The batch that is being read, or was read last. */
@@ -86,9 +100,6 @@ export class RecordCursor {
         this.#turnStartMs = performance.now()
       }
       if (record.offset < from) continue
-      // Releases before 0.6.0 accepted such records.
-      if (record.headerCount > HEADER_COUNT_MAX)
-        throw new CorruptMessageError(`a record has more than ${HEADER_COUNT_MAX} headers`, records.position)
       if (visit(record, records)) continue
       this.#unvisited = record
       return false

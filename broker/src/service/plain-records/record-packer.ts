@@ -11,7 +11,7 @@ import {
   type RecordView,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
-import type { RecordCursor } from './record-cursor.ts'
+import { headerCountError, type RecordCursor } from './record-cursor.ts'
 import { encodeRecords, type PlainRecord, toLogRecord } from './record-messages.ts'
 import type { RecordLimits } from './record-types.ts'
 
@@ -107,6 +107,8 @@ export class RecordPacker {
 
   /** @returns whether the record fits. */
   #addRecord(record: RecordView): boolean {
+    const error = headerCountError(record)
+    if (error !== null) throw error
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
     const mayExceedLimit = this.recordCount === 0 && this.#isOversizeAllowed

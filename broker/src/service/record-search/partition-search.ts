@@ -9,7 +9,7 @@ import { parseFilter } from '@stratalog/proto/filter-text'
 import { baseOffsetOf } from '@stratalog/proto/records'
 import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
-import { RecordCursor, type RecordVisitor } from '../plain-records/record-cursor.ts'
+import { headerCountError, RecordCursor, type RecordVisitor } from '../plain-records/record-cursor.ts'
 import { DecodingScan, undecodedProblem } from './decoding-scan.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { NewestMatches } from './newest-matches.ts'
@@ -133,7 +133,10 @@ async function scanRange(
   let problem: RangeScan['problem'] = null
   const visit: RecordVisitor = (record, records) => {
     if (scan.pendingBytes >= PENDING_BYTES.withinBatch) return false
-    if (record.offset < endOffset) scan.add(record, prefilter?.mayMatch(records) ?? true)
+    if (record.offset >= endOffset) return true
+    const cause = headerCountError(record)
+    if (cause === null) scan.add(record, prefilter?.mayMatch(records) ?? true)
+    else problem ??= { offset: record.offset, cause }
     return true
   }
   // Once started, a range is read to its end, because a partial read would have to be repeated.
@@ -190,6 +193,6 @@ function unreadableBatchError(
   partition: number,
   { offset, cause }: NonNullable<RangeScan['problem']>,
 ): StratalogError {
-  const text = `records of ${topic}-${partition} from offset ${offset} onward were skipped: ${cause.message}`
+  const text = `records of ${topic}-${partition} were skipped at offset ${offset}: ${cause.message}`
   return new StratalogError(cause.code, text, { cause, topic, partition, metadata: { offset: String(offset) } })
 }

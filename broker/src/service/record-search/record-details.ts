@@ -2,7 +2,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { BatchHeader, LogRecord } from '@stratalog/proto/records'
 import type { PartitionReader } from '../fetch/partition-reader.ts'
-import { RecordCursor } from '../plain-records/record-cursor.ts'
+import { headerCountError, RecordCursor } from '../plain-records/record-cursor.ts'
 import { copyTruncated } from './found-record.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
@@ -70,6 +70,8 @@ async function readBatch(reader: PartitionReader, offset: number, lookup: Record
   if (bytes === null) return null
   const cursor = new RecordCursor(bytes, reader.position)
   await cursor.visitBatch(0, (record) => {
+    const error = record.offset === offset ? headerCountError(record) : null
+    if (error !== null) throw error
     updateLookup(record, offset, lookup)
     return true
   })
