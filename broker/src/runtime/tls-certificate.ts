@@ -33,6 +33,8 @@ export interface TlsFileContents {
   readonly ca: NamedFile | null
 }
 
+/** OpenSSL's X509_CERT_AUX in DER, with the uses serverAuth and clientAuth. */
+const TRUSTED_USES = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex')
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const PRIVATE_KEY = /-----BEGIN ([A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END ([A-Z]+ )*PRIVATE KEY-----/
 
@@ -65,6 +67,21 @@ export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCer
     throw unusable(cert, `cannot be used for TLS: ${messageOf(error)}`, error)
   }
   return checked
+}
+
+/**
+ * Marks each intermediate CA as trusted, because OpenSSL otherwise requires the root above it as well. Node's option
+ * `allowPartialTrustChain` has no effect on servers.
+ */
+export function trustAnchors(ca: string | undefined): string | undefined {
+  return ca?.replace(CERTIFICATE, (block) => {
+    const { raw, issuer, subject } = new X509Certificate(block)
+    if (issuer === subject) return block
+    const lines = Buffer.concat([raw, TRUSTED_USES])
+      .toString('base64')
+      .replace(/.{1,64}/g, '$&\n')
+    return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
+  })
 }
 
 /** Splits a PEM text into its certificates. */

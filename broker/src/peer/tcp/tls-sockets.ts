@@ -18,6 +18,7 @@ import {
 } from 'node:tls'
 import { peerDnsName } from '../../config/peer-name.ts'
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
+import { trustAnchors } from '../../runtime/tls-certificate.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import { encodeFrame } from '../frame-codec.ts'
 import { identifiesAnyBroker, type PeerCertificate, peerCertificate } from '../peer-certificate.ts'
@@ -136,7 +137,7 @@ export class TlsSockets implements SocketFactory {
   #contextOptions(): SecureContextOptions {
     const { cert, key, ca } = this.#options.credentials.current
     // Session resumption is disabled, so every handshake verifies the certificates.
-    return { cert, key, ca, minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET }
+    return { cert, key, ca: trustAnchors(ca), minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET }
   }
 }
 

@@ -10,6 +10,7 @@ import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import type { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
+import { trustAnchors } from '../../runtime/tls-certificate.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import type { Principal } from '../../service/request-context.ts'
 import type { Protocol } from './protocol-detection.ts'
@@ -138,7 +139,7 @@ export class TlsHandshakes {
 
   #secureContext(): TlsOptions {
     const { cert, key, ca } = this.#tls.files.current
-    return { cert, key, ca, minVersion: 'TLSv1.2' }
+    return { cert, key, ca: trustAnchors(ca), minVersion: 'TLSv1.2' }
   }
 
   #onSecure(socket: TLSSocket): void {

@@ -60,6 +60,7 @@ export class ClientTls {
     try {
       this.#context = createSecureContext({
         minVersion: 'TLSv1.2',
+        allowPartialTrustChain: true,
         ...(ca === undefined ? {} : { ca: toBuffers('ca', ca) }),
         ...(cert === undefined ? {} : { cert: toBuffers('cert', cert) }),
         ...(key === undefined ? {} : { key: toBuffers('key', key) }),
