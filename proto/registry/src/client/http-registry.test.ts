@@ -46,6 +46,20 @@ test("a request has the URL's path and credentials, and its subject unchanged", 
   )
 })
 
+test('a list is read to its end, whether or not the registry has pages', async (t) => {
+  const subjectsOf = async (...handlers: Handler[]): Promise<string[]> =>
+    await connectSchemaRegistry((await serve(t, ...handlers)).url).subjects()
+  const { url, requests } = await serve(t, reply(200, ['a', 'b']), reply(200, ['b', 'c']), reply(200, []))
+  assert.deepEqual(await connectSchemaRegistry(url).subjects({ deleted: true }), ['a', 'b', 'c'])
+  assert.deepEqual(
+    requests.map((each) => /deleted=true(?:&offset=(\d))?/.exec(each.url!)![1]),
+    [undefined, '2', '4'],
+  )
+  assert.deepEqual(await subjectsOf(reply(200, ['a'])), ['a'])
+  assert.deepEqual(await subjectsOf(reply(200, ['a']), reply(404, { error_code: 40401 })), ['a'])
+  await assert.rejects(subjectsOf(reply(200, [...new Array(1000).keys()])), /lists exactly 1000 subjects/)
+})
+
 test('a failed request moves to the next URL, which later requests keep', async (t) => {
   const truncate: Handler = (response) => response.writeHead(200).write('{', () => response.destroy())
   const failing = await Promise.all([reset, reply(503, 'busy'), truncate].map((handler) => serve(t, handler)))

@@ -1,5 +1,6 @@
 /** Connects to a schema registry by URL: Confluent's, a compatible one, or that of a Stratalog cluster. */
 import type { IncomingMessage } from 'node:http'
+import type { ConnectionOptions } from 'node:tls'
 import { checkOptions, messageOf, type OptionNames, StratalogError, shortText } from '@stratalog/proto'
 import { httpStatusOfCode, registryError } from '../registry-error.ts'
 import { SchemaRegistryClient } from './registry-client.ts'
@@ -56,10 +57,18 @@ export function connectSchemaRegistry(
 ): SchemaRegistryClient {
   const options = typeof urlOrOptions === 'string' ? { url: urlOrOptions } : urlOrOptions
   checkOptions('a schema registry', options, OPTION_NAMES)
+  return connectWithTls(options, { ...checkedPems(options.tls ?? {}), allowPartialTrustChain: true }, defaultTimeoutMs)
+}
+
+/** Like {@link connectSchemaRegistry}, but with any of Node's TLS options. */
+export function connectWithTls(
+  options: SchemaRegistryOptions,
+  tls: ConnectionOptions,
+  defaultTimeoutMs: number = TIMEOUT_MS,
+): SchemaRegistryClient {
   const endpoints = String(options.url)
     .split(',')
     .map((url) => endpointOf(url.trim(), options))
-  const tls = checkedPems(options.tls ?? {})
   let preferredIndex = 0
   return new SchemaRegistryClient(
     async (request, { signal, timeoutMs = defaultTimeoutMs }) =>
@@ -135,7 +144,7 @@ function authorizationOf(auth: NonNullable<SchemaRegistryOptions['auth']>): stri
 
 async function send(
   endpoint: Endpoint,
-  tls: Readonly<Record<string, Buffer>>,
+  tls: ConnectionOptions,
   { method, path, body }: RegistryRequest,
   signal: AbortSignal,
 ): Promise<string> {
@@ -147,7 +156,7 @@ async function send(
   }
   // The path is passed separately, because parsing it as a URL would resolve a subject named "." or "..".
   const { origin } = new URL(endpoint.url)
-  const options = { method, path: endpoint.url.slice(origin.length) + path, headers, signal, ...tls }
+  const options = { ...tls, method, path: endpoint.url.slice(origin.length) + path, headers, signal }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request(origin, options, resolve).on('error', reject).end(body)
   })

@@ -10,7 +10,7 @@ export type {
   SubjectVersion,
 } from '../schema-types.ts'
 export { subjectOf } from '../subjects.ts'
-export { connectSchemaRegistry, type SchemaRegistryOptions } from './http-registry.ts'
+export { connectSchemaRegistry, connectWithTls, type SchemaRegistryOptions } from './http-registry.ts'
 export {
   type CompatibilityReport,
   type NewSchema,

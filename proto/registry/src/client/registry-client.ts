@@ -1,5 +1,5 @@
 /** A client of the Confluent Schema Registry API, which Stratalog's brokers and other registries serve. */
-import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
+import { checkOptions, fallbackOn, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import { checkSourceSize } from '../formats/check-limits.ts'
 import { invalidSchema } from '../formats/format.ts'
 import {
@@ -52,6 +52,8 @@ export type RegistryOptions<Flag extends string = never> = RegistryCallOptions &
 
 type Version = number | 'latest'
 
+/** Where Apicurio 2 ends a list, with no way to read the rest. */
+const TRUNCATED_LIST_LENGTH = 1000
 const CALL_OPTION_NAMES: OptionNames<RegistryCallOptions> = { signal: true, timeoutMs: true }
 
 /**
@@ -68,11 +70,11 @@ export class SchemaRegistryClient implements SchemaResolver {
 
   /** @param options `deleted` includes soft-deleted subjects, and likewise versions in the other methods. */
   subjects(options: RegistryOptions<'deleted'> = {}): Promise<string[]> {
-    return this.#call('GET', ['subjects'], options, ['deleted'])
+    return this.#list(['subjects'], options)
   }
 
   versions(subject: string, options: RegistryOptions<'deleted'> = {}): Promise<number[]> {
-    return this.#call('GET', ['subjects', subject, 'versions'], options, ['deleted'])
+    return this.#list(['subjects', subject, 'versions'], options)
   }
 
   async version(
@@ -95,7 +97,7 @@ export class SchemaRegistryClient implements SchemaResolver {
     id: number,
     options: RegistryOptions<'deleted'> = {},
   ): Promise<Pick<SubjectVersion, 'subject' | 'version'>[]> {
-    return this.#call('GET', ['schemas', 'ids', id, 'versions'], options, ['deleted'])
+    return this.#list(['schemas', 'ids', id, 'versions'], options)
   }
 
   /** Registers a schema unless the subject already has it, and returns its id. */
@@ -133,7 +135,7 @@ export class SchemaRegistryClient implements SchemaResolver {
       options,
       [],
       schema,
-      'verbose',
+      'verbose=true',
     )
     return { isCompatible: report.is_compatible, messages: report.messages ?? [] }
   }
@@ -228,6 +230,27 @@ export class SchemaRegistryClient implements SchemaResolver {
     return { schemaType, schema, dependencies }
   }
 
+  /** Reads all pages. No registry marks a list as incomplete, and some ignore `offset`. */
+  async #list<Item>(segments: readonly (string | number)[], options: RegistryOptions<'deleted'>): Promise<Item[]> {
+    const items = new Map<string, Item>()
+    for (let offset = 0; ; ) {
+      // Apicurio filters a page after it has cut it, so only a limit reaches past other kinds of artifacts.
+      const parameter = offset === 0 ? undefined : `offset=${offset}&limit=1000000`
+      const request = this.#call<Item[]>('GET', segments, options, ['deleted'], undefined, parameter)
+      const page = await (offset === 0 ? request : request.catch(fallbackOn('SCHEMA_NOT_FOUND', [])))
+      if (!Array.isArray(page)) throw unexpectedResponse(`the list of ${segments.at(-1)} is no array`)
+      const knownCount = items.size
+      for (const item of page) items.set(JSON.stringify(item), item)
+      offset += page.length
+      if (items.size > knownCount) continue
+      if (page.length !== TRUNCATED_LIST_LENGTH) return [...items.values()]
+      const text = `the registry lists exactly ${page.length} ${segments.at(-1)} and ignores the offset, so some may be missing`
+      throw new StratalogError('SCHEMA_REQUEST_REJECTED', text, {
+        hint: "Raise the registry's limit, such as registry.ccompat.max-subjects. If the list is complete, add an entry.",
+      })
+    }
+  }
+
   /** @param flags the options that this call accepts besides the call options. */
   async #call<Response>(
     method: RegistryRequest['method'],
@@ -235,7 +258,7 @@ export class SchemaRegistryClient implements SchemaResolver {
     options: RegistryOptions<string> | RegistryCallOptions,
     flags: readonly string[],
     body?: object,
-    fixedFlag?: string,
+    parameter?: string,
   ): Promise<Response> {
     const flagNames = Object.fromEntries(flags.map((name) => [name, true]))
     checkOptions('a schema registry call', options, { ...CALL_OPTION_NAMES, ...flagNames })
@@ -243,7 +266,7 @@ export class SchemaRegistryClient implements SchemaResolver {
       throw new StratalogError('INVALID_REQUEST', 'a subject must be a non-empty string, and a version or id a number')
     }
     const setFlags = flags.filter((name) => (options as Record<string, unknown>)[name] === true)
-    const query = [...setFlags, ...(fixedFlag === undefined ? [] : [fixedFlag])].map((name) => `${name}=true`).join('&')
+    const query = [...setFlags.map((name) => `${name}=true`), ...(parameter === undefined ? [] : [parameter])].join('&')
     const path = `/${segments.map(encodeURIComponent).join('/')}${query === '' ? '' : `?${query}`}`
     const { signal, timeoutMs } = options as RegistryCallOptions
     const request = { method, path, body: body === undefined ? '' : JSON.stringify(body) }

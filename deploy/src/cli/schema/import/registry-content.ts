@@ -35,6 +35,8 @@ export interface RegistryContent {
   readonly omissions: readonly Omission[]
 }
 
+/** Apicurio cuts the list of a subject's versions here, before it applies an offset. */
+const LISTED_VERSIONS_MAX = 500
 /** The statuses of a registry that does not serve settings, or not to this user. */
 const SETTINGS_UNAVAILABLE: readonly (number | null)[] = [403, 405]
 
@@ -92,6 +94,11 @@ async function readSchemas(
       if (!isStratalogError(error, 'INVALID_SCHEMA') && !isStratalogError(error, 'SCHEMA_NOT_FOUND')) throw error
       omissions.push({ subject, version, reason: error.message, isSchemaMissing: true })
     }
+  }
+  if (versions.length === LISTED_VERSIONS_MAX) {
+    const { version } = await registry.version(subject, 'latest', { signal })
+    const reason = `the registry lists only its first ${LISTED_VERSIONS_MAX} versions`
+    if (version > versions.at(-1)!.version) omissions.push({ subject, version, reason, isSchemaMissing: true })
   }
   return versions
 }
