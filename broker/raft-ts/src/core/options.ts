@@ -109,6 +109,12 @@ export interface RaftOptions<D> {
    */
   canCampaign?: () => boolean
   /**
+   * Returns whether a new leader keeps waiting for a proposal to be the first entry of its term, instead of appending an
+   * empty one. It is not ready meanwhile. For hosts that need entries at given positions. Default: always false.
+   * @param ticks since the election.
+   */
+  defersLeaderEntry?: (ticks: number) => boolean
+  /**
    * For hosts that report entries as persisted before they are fsynced: returns whether a power loss now would lose
    * such entries. Only data entries may be reported early, never a hard state, a truncation, a snapshot or a membership
    * change. Default: always false.
@@ -137,6 +143,7 @@ type NodeOption =
   | 'storage'
   | 'priority'
   | 'canCampaign'
+  | 'defersLeaderEntry'
   | 'hasUnsyncedEntries'
   | 'isDistant'
   | 'applied'
@@ -202,6 +209,7 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
     storage: options.storage,
     priority: options.priority ?? PRIORITY_MAX,
     canCampaign: options.canCampaign ?? ((): boolean => true),
+    defersLeaderEntry: options.defersLeaderEntry ?? ((): boolean => false),
     hasUnsyncedEntries: options.hasUnsyncedEntries ?? ((): boolean => false),
     isDistant: options.isDistant ?? ((): boolean => false),
     applied: options.applied ?? null,

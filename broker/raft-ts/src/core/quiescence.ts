@@ -108,6 +108,7 @@ export function tickQuiesceWait<D>(raft: Raft<D>): boolean {
 function isIdle<D>(raft: Raft<D>): boolean {
   const end = raft.log.lastEnd()
   if (raft.log.committed !== end || !raft.log.unstable.empty || raft.log.applied !== end) return false
+  if (raft.awaitsFirstEntry()) return false
   if (raft.pendingReads.length > 0 || raft.transferTarget !== NO_NODE || isJoint(raft.confState)) return false
   for (const peer of raft.tracker.members) {
     if (peer.id === raft.id || raft.tracker.isLost(peer.id)) continue

@@ -55,6 +55,7 @@ export class Raft<D> {
   readonly options: Settings
   /** Whether this node may campaign now; see `RaftOptions.canCampaign`. */
   readonly canCampaign: () => boolean
+  readonly defersLeaderEntry: (ticks: number) => boolean
   /**
    * Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.hasUnsyncedEntries`.
    */
@@ -91,6 +92,8 @@ export class Raft<D> {
   termStart: Position = 0
   /** Leader: whether it was elected with an empty log and skipped its initial entry, so it may serve immediately. */
   readyWithoutEntry = false
+  /** Leader: the ticks for which it has waited for the first entry of its term. */
+  deferredTicks = 0
   /** Leader: target of a running transfer. */
   transferTarget: NodeId = NO_NODE
   /**
@@ -137,6 +140,7 @@ export class Raft<D> {
     this.group = options.group
     this.options = options.settings
     this.canCampaign = options.canCampaign
+    this.defersLeaderEntry = options.defersLeaderEntry
     this.hasUnsyncedEntries = options.hasUnsyncedEntries
     this.isDistant = options.isDistant
     this.priority = options.priority
@@ -165,6 +169,11 @@ export class Raft<D> {
   /** Whether a leader may serve: an entry of its own term is committed, or the log was empty. */
   committedInOwnTerm(): boolean {
     return this.readyWithoutEntry || this.log.committed > this.termStart
+  }
+
+  /** Whether this is a leader that needs an entry of its own term, and has none yet. */
+  awaitsFirstEntry(): boolean {
+    return this.role === 'leader' && !this.readyWithoutEntry && this.log.lastEnd() === this.termStart
   }
 
   /** The fields common to all messages to `to`. */

@@ -29,6 +29,7 @@ function reset<D>(raft: Raft<D>, term: Term): void {
   raft.uncommittedBytes = 0
   raft.uncommittedSpans = []
   raft.readyWithoutEntry = false
+  raft.deferredTicks = 0
   raft.pendingReads = []
   raft.readRoundOpen = false
   raft.sendsPending = false
@@ -87,11 +88,11 @@ export function becomeLeader<D>(raft: Raft<D>): void {
   // The uncommitted entries may include a membership change, so a new change must wait until they are applied.
   raft.pendingConfEnd = end
   if (raft.options.leaderEntry === 'unless-empty' && end === 0) raft.readyWithoutEntry = true
-  else appendLeaderEntry(raft)
+  else if (!raft.defersLeaderEntry(0)) appendLeaderEntry(raft)
   if (raft.tracing) raft.trace({ kind: 'became-leader' })
 }
 
-/** Appends an entry without data, which every leader's term begins with. */
+/** Appends the entry without data that begins a term. */
 export function appendLeaderEntry<D>(raft: Raft<D>): void {
   const base = raft.log.lastEnd()
   appendAsLeader(raft, { base, end: base + 1, term: raft.term, kind: 'leader', bytes: 0, data: null, change: null })

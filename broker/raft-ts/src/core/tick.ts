@@ -6,7 +6,8 @@ import { checkQuorum } from './leader.ts'
 import { maybeQuiesce, tickQuiesceWait } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { tickRecovery } from './recovery.ts'
-import { broadcastHeartbeat } from './replication.ts'
+import { broadcastAppend, broadcastHeartbeat } from './replication.ts'
+import { appendLeaderEntry } from './roles.ts'
 
 /**
  * Number of times that a pre-vote is resent, once per tick, after the leader is lost. If the leader hangs without
@@ -71,6 +72,10 @@ function campaignOnTimeout<D>(raft: Raft<D>): void {
 
 function tickLeader<D>(raft: Raft<D>): void {
   if (tickQuiesceWait(raft)) return
+  if (raft.awaitsFirstEntry() && !raft.defersLeaderEntry(++raft.deferredTicks)) {
+    appendLeaderEntry(raft)
+    broadcastAppend(raft)
+  }
   raft.heartbeatElapsed++
   if (raft.electionElapsed >= raft.options.electionTicks) {
     raft.electionElapsed = 0

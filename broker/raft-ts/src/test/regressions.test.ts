@@ -169,6 +169,25 @@ function logTerms(group: MemoryGroup, id: number): Term[] {
   return typeof entries === 'string' ? [] : entries.map(({ term }) => term)
 }
 
+for (const isProposed of [true, false]) {
+  test(`a leader that defers its entry begins its term with ${isProposed ? 'a proposal' : 'that entry, later'}`, () => {
+    const state = { term: 1, vote: null, commit: 1 }
+    const group = new MemoryGroup({
+      voters: [1, 2, 3],
+      logs: { 1: [1], 2: [1], 3: [1] },
+      hardStates: { 1: state, 2: state, 3: state },
+      raft: { quiesceAfterTicks: 1, defersLeaderEntry: (ticks) => ticks < 20 },
+    })
+    group.elect(1)
+    group.tickAll(10)
+    const { node } = group.at(1)
+    assert.deepEqual([node.isLeader, node.status().leaderReady, node.endPosition], [true, false, 1])
+    if (isProposed) assert.equal(node.propose({ length: 5, bytes: 1, data: 'x' }).kind, 'accepted')
+    group.tickAll(30)
+    assert.ok(node.status().leaderReady && isQuiescentAt(group, isProposed ? 6 : 2))
+  })
+}
+
 test('a leader with an empty log replaces the entries that only a follower has, so that the group becomes quiescent', () => {
   const group = groupWithLongerLog()
   group.elect(1)

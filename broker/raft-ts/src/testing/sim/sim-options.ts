@@ -118,7 +118,7 @@ export function drawOptions(seed: number): SimOptions {
     tickMs: 100,
     electionTicks: random.pick([5, 10, 10, 20]),
     heartbeatTicks: random.pick([1, 2, 2, 3]),
-    raft: withCommitNews(seed, drawRaftOptions(random, checkQuorum, quiescent)),
+    raft: withSeparateDraws(seed, drawRaftOptions(random, checkQuorum, quiescent)),
     spanMax: random.pick([1, 1, 3, 20]),
     payloadMaxBytes: random.pick([0, 20, 200]),
     priorities: random.chance(0.3),
@@ -165,12 +165,17 @@ function drawRaftOptions(random: Random, checkQuorum: boolean, quiescent: boolea
 }
 
 /**
- * Adds a random `commitNews` option, which selects how followers learn of a new commit position. It is drawn from a
- * separate random stream, so that it does not change the other options of a seed.
+ * Adds the options `commitNews` and `defersLeaderEntry`. They are drawn from separate random streams, so that they do
+ * not change the other options of a seed.
  */
-function withCommitNews(seed: number, raft: Partial<RaftOptions<number>>): Partial<RaftOptions<number>> {
+function withSeparateDraws(seed: number, raft: Partial<RaftOptions<number>>): Partial<RaftOptions<number>> {
   const isPiggybacked = raft.batchAppends !== false && new Random(seed, 10).chance(0.5)
-  return { ...raft, commitNews: isPiggybacked ? 'carried' : 'at-once' }
+  const deferredTicks = new Random(seed, 20).pick([0, 0, 0, 0, 3, 15])
+  return {
+    ...raft,
+    commitNews: isPiggybacked ? 'carried' : 'at-once',
+    defersLeaderEntry: (ticks) => ticks < deferredTicks,
+  }
 }
 
 function drawLink(random: Random): LinkOptions {
