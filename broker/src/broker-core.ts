@@ -472,7 +472,7 @@ export class BrokerCore {
       transactionalReplicas: this.#replicasWithTransactions,
       traffic: this.environment.traffic,
       offsetsPartitionCount: groups.partitionCount,
-      standbyHolds: this.#leaders.standbyHolds,
+      restoreHolds: this.#leaders.restoreHolds,
       skippedSchemaIdCount: skippedIdCountAtStart(this.#options.identity().runs.length, this.#options.random),
       writeCount: () => this.environment.flusher.runCount,
     })
@@ -513,6 +513,7 @@ export class BrokerCore {
       }),
       remoteBrokers: trackRemoteBrokers(this.#options.identity().brokerId, () => this.image),
       coldReads: () => this.tiering?.coldReads,
+      isHeld: (topic) => this.#leaders.restoreHolds.has(topic),
       validateSchemas: (...batch) => this.clients.schemas.validate(...batch),
       onReplicaLost: (lost) =>
         lost.isDiverged && lost.topicId === METADATA_TOPIC_ID

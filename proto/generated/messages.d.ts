@@ -5742,7 +5742,7 @@ export namespace stratalog {
       topicId: Uint8Array
       /** int32 >= 0. */
       partition: number
-      /** The end of the partition's log, 0 for a new one. When the log ends elsewhere the error is OFFSET_OUT_OF_RANGE, with `logEndOffset` in its metadata. */
+      /** The end of the partition's log, 0 for a new one. When the log ends elsewhere, and not with a batch of this request, the error is OFFSET_OUT_OF_RANGE, with `logEndOffset` in its metadata. */
       startOffset: number
       /** Exclusive. Offsets of the range that are in no batch stay without a record. */
       endOffset: number
@@ -5763,7 +5763,7 @@ export namespace stratalog {
       function decode(reader: Reader | Uint8Array, length?: number): RestoreBatchesRequest
     }
     interface RestoreBatchesResponse {
-      /** Up to where the range is written and committed: its end, or an offset before it, where the next call continues. */
+      /** Up to where the range is written and committed: its end, or an offset before it, where the next call continues. If it is the start, a new leader has the whole range, and needs a further batch to commit it. */
       endOffset: number
     }
     namespace RestoreBatchesResponse {
@@ -7335,4 +7335,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: 7bf16a236d02df94677abfa65d432767ab93df12802cf929f7c464899a0c490c
+// Seal: 2668f0ccb8768e4e4155ce5edbc8886b5620829e0061f0e7cca99e46352e4159

@@ -32605,4 +32605,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 96a1d4a18dde467ca3456c5c985e34c9a7ae79abd2c320785e8fb9eef22ab98a
+// Seal: 41a908dcb6d6e426c15d77c4c4e5551a4946a1e98291ae7fabc1cbc9fa59c33a

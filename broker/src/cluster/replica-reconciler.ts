@@ -23,7 +23,7 @@ import { standbyLearners } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { StandbyHolds } from './standby-holds.ts'
+import { RestoreHolds } from './restore-holds.ts'
 
 export interface ReconciledPartition
   extends Pick<
@@ -39,7 +39,7 @@ type Context = Pick<BrokerContext, 'clock' | 'image' | 'logger'>
 type Controller = Pick<ControllerClient, 'approvePromotion' | 'completeReassignment' | 'catchUp'>
 
 export class ReplicaReconciler {
-  readonly standbyHolds: StandbyHolds
+  readonly restoreHolds: RestoreHolds
   readonly #context: Context
   readonly #controller: () => Controller
   readonly #pending = new Set<ReconciledPartition>()
@@ -52,7 +52,7 @@ export class ReplicaReconciler {
   #closed = false
 
   constructor(context: Context, controller: () => Controller) {
-    this.standbyHolds = new StandbyHolds(context.clock)
+    this.restoreHolds = new RestoreHolds(context.clock)
     this.#context = context
     this.#controller = controller
   }
@@ -91,7 +91,7 @@ export class ReplicaReconciler {
     const { replicas, target } = partitionImage
     const learners = standbyLearners(partitionImage)
     if (!this.#hasCaughtUp(partition)) return target === null && hasExactly(partition.members(), replicas, learners)
-    if (target === null && this.standbyHolds.has(partition.topic) && hasExactly(partition.members(), replicas, []))
+    if (target === null && this.restoreHolds.has(partition.topic) && hasExactly(partition.members(), replicas, []))
       return learners.length === 0
     const outcome = partition.reconcile(target ?? replicas, learners, unapprovedReplicas(partitionImage))
     if (outcome === 'not-leader') return true

@@ -14,10 +14,15 @@
 /** The release that introduced each level; index 0 is level 1. */
 export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0']
 
-export type Feature = 'journaled-rolls' | 'parked-jobs' | 'moved-keys'
+export type Feature = 'journaled-rolls' | 'parked-jobs' | 'moved-keys' | 'resumed-restores'
 
 /** The level that each feature needs. */
-const FEATURES: Readonly<Record<Feature, number>> = { 'journaled-rolls': 6, 'parked-jobs': 6, 'moved-keys': 6 }
+const FEATURES: Readonly<Record<Feature, number>> = {
+  'journaled-rolls': 6,
+  'parked-jobs': 6,
+  'moved-keys': 6,
+  'resumed-restores': 6,
+}
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length

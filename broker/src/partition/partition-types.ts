@@ -56,6 +56,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly matchOutline?: MatchOutline
   /** Returns the access to history in the bucket; undefined if the broker has no bucket. */
   readonly coldReads?: () => ColdReads | undefined
+  /** Whether a new leader of the topic's partitions should wait for the next batch of a restore. */
+  readonly isBeingRestored?: (topic: string) => boolean
   /** Validates the batches of topics that have `schema.validation`. */
   readonly validateSchemas?: ValidateSchemas
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */

@@ -30,7 +30,7 @@ export function awaitProposal(
       else reject(error)
     }
     const check = (): void => {
-      const servingError = errors.current()
+      const servingError = group.isNewLeader ? errors.terminalErrorForClients() : errors.current()
       if (servingError !== null) finish(servingError)
       else if (group.leaderEpoch !== leaderEpoch) {
         finish(new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition }))

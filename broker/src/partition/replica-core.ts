@@ -76,6 +76,8 @@ class LogSettings {
   }
 }
 
+/** 15 s, in which a restore finds the new leader. The partition is unavailable meanwhile. */
+const RESTORE_WAIT_TICKS = 150
 /** Keeps a snapshot below 24 MB, so that it fits into one frame. */
 const PRODUCER_COUNT_MAX = 100_000
 
@@ -290,6 +292,10 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   onTruncationDone(): void {
     this.#producers.onTruncationDone()
     if (this.transactions.mayBeOpen) this.parts.context.transactionalReplicas?.add(this.#owner)
+  }
+
+  defersLeaderEntry(ticks: number): boolean {
+    return ticks < RESTORE_WAIT_TICKS && this.parts.context.isBeingRestored?.(this.spec.topic) === true
   }
 
   onElected(): void {

@@ -9,9 +9,13 @@
  * Producer ids are removed, because the source cluster assigned them. Otherwise, the batches of a producer that has the
  * same id in this cluster could be mistaken for duplicates. A backup contains no aborted or undecided records, so
  * transactional batches become ordinary ones. All other fields and the records are unchanged.
+ *
+ * A new leader begins its term with the next restored batch instead of a control batch (cluster/restore-holds.ts). It
+ * may have inherited a part of the range, which it then skips.
  */
-import { type Offset, StratalogError } from '@stratalog/proto'
+import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import {
+  ATTRIBUTES_POSITION,
   BATCH_BYTES_MAX,
   BATCH_OFFSETS_MAX,
   encodeEmptyBatch,
@@ -21,7 +25,7 @@ import {
 } from '@stratalog/proto/records'
 import type { Listeners } from '../runtime/listeners.ts'
 import { hasDiskSpace } from './append-path.ts'
-import { type PartitionName, proposalError } from './partition-errors.ts'
+import { type PartitionName, proposalError, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
@@ -52,18 +56,26 @@ export class RestorePath {
 
   /**
    * Appends the range, and resolves with its end offset once it is committed. If the limit on uncommitted bytes is
-   * reached, resolves with an earlier offset, from which the next call continues.
+   * reached, resolves with an earlier offset, from which the next call continues. A new leader that has the whole
+   * range resolves with its start, because it can commit the range only together with a further batch.
    *
-   * Errors: OFFSET_OUT_OF_RANGE if the log does not end at the start of the range (metadata `logEndOffset`);
+   * Errors: OFFSET_OUT_OF_RANGE if the log does not end at the start of the range or with one of its batches (metadata `logEndOffset`);
    * CORRUPT_MESSAGE, INVALID_RECORD; any from ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT or
    * LEADER_NOT_AVAILABLE, part of the range may be in the log.
    */
   async restore(range: StoredRange): Promise<number> {
-    const { errors, group, log } = this.#parts
+    const { group, log } = this.#parts
     const batchesToAppend = [...batchesCovering(range, this.#parts)]
-    const unavailableError = errors.current()
-    if (unavailableError !== null) throw unavailableError
-    if (group.endOffset !== range.startOffset) throw this.#endOffsetMismatch(range.startOffset, group.endOffset)
+    this.#assertLeader()
+    const { leaderEpoch, endOffset: logEndOffset } = group
+    if (logEndOffset !== range.startOffset) {
+      const presentCount = await this.#countPresent(batchesToAppend, range.startOffset, logEndOffset)
+      this.#assertLeader()
+      if (presentCount === 0 || group.leaderEpoch !== leaderEpoch || group.endOffset !== logEndOffset)
+        throw this.#endOffsetMismatch(range.startOffset, group.endOffset)
+      batchesToAppend.splice(0, presentCount)
+    }
+    if (batchesToAppend.length === 0 && group.isNewLeader) return range.startOffset
     if (log.state.kind === 'disk-full' || !hasDiskSpace(this.#parts)) {
       throw this.#error(
         'DISK_FULL',
@@ -71,7 +83,6 @@ export class RestorePath {
       )
     }
     const endOffset = this.#propose(batchesToAppend)
-    const { leaderEpoch } = group
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
       isDone: () => group.highWatermark >= endOffset,
@@ -80,6 +91,31 @@ export class RestorePath {
         this.#error('REQUEST_TIMED_OUT', `the batches were not committed within ${COMMIT_TIMEOUT_MS} ms`),
     })
     return endOffset
+  }
+
+  #assertLeader(): void {
+    const { errors, group } = this.#parts
+    const error = group.isNewLeader ? errors.terminalErrorForClients() : errors.current()
+    if (error !== null) throw error
+  }
+
+  /** Returns the number of batches up to the one that the log ends with; 0 if it ends with none of them. */
+  async #countPresent(batches: readonly BatchToAppend[], startOffset: number, logEndOffset: Offset): Promise<number> {
+    const { log } = this.#parts
+    let endOffset = startOffset
+    const index = batches.findIndex(({ offsetCount }) => {
+      endOffset += offsetCount
+      return endOffset === logEndOffset
+    })
+    if (index < 0) return 0
+    if (log.logEndOffset < logEndOffset) throw this.#error('LEADER_NOT_AVAILABLE')
+    if (log.localStartOffset === logEndOffset) return 0
+    const { bytes } = await log.read(toOffset(logEndOffset - 1), logEndOffset, 1).catch((error: unknown) => {
+      throw publicError(error, this.#parts)
+    })
+    return bytes.subarray(ATTRIBUTES_POSITION).equals(batches[index]!.batch.subarray(ATTRIBUTES_POSITION))
+      ? index + 1
+      : 0
   }
 
   /** Proposes the batches to Raft until it is overloaded. Returns the end offset of the accepted batches. */

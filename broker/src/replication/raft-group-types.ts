@@ -45,6 +45,8 @@ export interface RaftGroupListener {
    * together with the first entry of the new term.
    */
   onElected(): void
+  /** See `defersLeaderEntry` of raft-ts. */
+  defersLeaderEntry?(ticks: number): boolean
   /** Role, leader, term or readiness changed. */
   onLeadershipChanged(): void
   /** The group's membership changed. */

@@ -128,6 +128,7 @@ export class RaftGroup
       storage: this.#storage,
       ...raftSettings({ random, uncommittedBytesMax, commitNews }),
       canCampaign: () => this.#campaignPolicy.tryAcquireSlot(),
+      defersLeaderEntry: (ticks) => this.#listener.defersLeaderEntry?.(ticks) === true,
       hasUnsyncedEntries: () => log.flushedEndOffset < log.writtenEndOffset,
       isDistant: (id) => this.standbys?.isStandby(id) === true,
       applied: commit,
@@ -158,6 +159,11 @@ export class RaftGroup
   /** Whether this broker is the leader and has committed an entry of its own term. Only then may it serve clients. */
   get isServing(): boolean {
     return this.#hasCommittedInTerm && this.#softState.role === 'leader' && !this.#isStopped
+  }
+
+  /** Whether this broker is the leader, and will serve once an entry of its term is committed. */
+  get isNewLeader(): boolean {
+    return !this.#hasCommittedInTerm && this.#softState.role === 'leader' && !this.#isStopped
   }
 
   /** Whether this node is a learner whose leader is in another site. */

@@ -6,7 +6,7 @@ import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { LogPositions } from '../cluster/log-positions.ts'
 import type { RecoveryParts } from '../cluster/recovery/recovery-parts.ts'
-import type { StandbyHolds } from '../cluster/standby-holds.ts'
+import type { RestoreHolds } from '../cluster/restore-holds.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -108,7 +108,7 @@ export interface ClientServicesOptions extends BrokerContext {
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
-  readonly standbyHolds: StandbyHolds
+  readonly restoreHolds: RestoreHolds
   /** See schemas/schema-options.ts. */
   readonly skippedSchemaIdCount: number
   /** A counter that increases with every write. */

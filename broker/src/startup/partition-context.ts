@@ -49,6 +49,7 @@ export interface PartitionContextParts
   readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
   readonly validateSchemas: NonNullable<PartitionContext['validateSchemas']>
   readonly image: () => MetadataImage
+  readonly isHeld: (topic: string) => boolean
   readonly matchOutline: MatchOutline
   readonly remoteBrokers: () => ReadonlySet<number>
   readonly resources: HostResources
@@ -106,6 +107,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     matchOutline: parts.matchOutline,
     coldReads: parts.coldReads,
     validateSchemas: parts.validateSchemas,
+    isBeingRestored: (topic) => parts.isHeld(topic) && allows(parts.image(), 'resumed-restores'),
     onLeadership,
     transactionalReplicas,
     traffic: new BrokerTraffic(),

@@ -10,7 +10,7 @@ import { type BrokerConditions, isDrainedOrDecommissioning, LeaderBalancer } fro
 import { LeaderTable } from '../cluster/leader-table.ts'
 import { LocalLeaderships } from '../cluster/local-leaderships.ts'
 import { ReplicaReconciler } from '../cluster/replica-reconciler.ts'
-import type { StandbyHolds } from '../cluster/standby-holds.ts'
+import type { RestoreHolds } from '../cluster/restore-holds.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { isTopicStored } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -28,7 +28,7 @@ export class PartitionLeaders {
   readonly table: LeaderTable = new LeaderTable()
   readonly local: LocalLeaderships
   readonly announcements: LeaderAnnouncements
-  readonly standbyHolds: StandbyHolds
+  readonly restoreHolds: RestoreHolds
   readonly #context: BrokerContext
   readonly #reconciler: ReplicaReconciler
   #balancer: LeaderBalancer | null = null
@@ -36,7 +36,7 @@ export class PartitionLeaders {
   constructor(context: BrokerContext, { network, controller, onChange }: PartitionLeadersParts) {
     this.#context = context
     this.#reconciler = new ReplicaReconciler(context, controller)
-    this.standbyHolds = this.#reconciler.standbyHolds
+    this.restoreHolds = this.#reconciler.restoreHolds
     this.local = new LocalLeaderships(context, (partition, entry) => {
       this.announcements.leadershipGained(entry)
       this.#reconciler.schedule(partition)

@@ -9,10 +9,19 @@
  *
  * A request whose response was lost may have been written. The broker then reports its log end offset, and writing
  * resumes there if the log matches the backup up to that point. An interrupted restore resumes in the same way.
+ *
+ * A new leader serves only once it has a further batch, so metadata does not name it, and the replicas are tried in turn.
  */
 
 import { type BackupFile, expandFiles } from '@stratalog/bucket/backup'
-import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogError } from '@stratalog/client'
+import {
+  type BrokerAddress,
+  type Client,
+  delay,
+  isStratalogError,
+  leaderBackoffDelayMs,
+  StratalogError,
+} from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { wholeSplit } from '@stratalog/consumer/output'
@@ -21,6 +30,7 @@ import {
   ATTRIBUTES_POSITION,
   type BatchView,
   decodeBatchSync,
+  iterateBatches,
   recordCountOf,
   removeProducer,
 } from '@stratalog/proto/records'
@@ -31,6 +41,8 @@ import { retryWhileThrottled } from './retry-while-throttled.ts'
 const PREFETCH_BYTES = 1024 * 1024
 /** The restore fails if requests keep failing for this long. */
 const RETRY_TIMEOUT_MS = 120_000
+const NEW_LEADER_POLL_MS = 500
+const REQUEST_BYTES_MAX = 63 * 1024 * 1024
 /** Errors that are retried here in addition to the generally retriable ones. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
 
@@ -55,6 +67,10 @@ export class PartitionRestore {
   readonly #files: readonly BackupFile[]
   /** The log end offset that this restore has reached. */
   position = 0
+  /** Batches from `position` on, which a new leader commits together with the next ones. */
+  #uncommitted: Buffer | null = null
+  /** The broker that has accepted the last request. */
+  #broker: BrokerAddress | null = null
 
   /** @param files sorted by offset. */
   constructor(context: RestoreContext, target: RestoreTarget, files: readonly BackupFile[]) {
@@ -72,7 +88,7 @@ export class PartitionRestore {
     for await (const file of expandFiles(this.#files, (each) => each.endOffset > this.position)) {
       for await (const piece of this.#context.reader.readBatches(file)) await this.#writePiece(piece)
     }
-    await this.#write({ bytes: Buffer.alloc(0), batches: [] }, endOffset)
+    await this.#write({ bytes: Buffer.alloc(0), batches: [] }, endOffset, false)
   }
 
   async #writePiece(piece: BatchPiece): Promise<void> {
@@ -80,7 +96,7 @@ export class PartitionRestore {
     const last = piece.batches.at(-1)!
     const missing = piece.batches.filter(({ header }) => header.lastOffset >= this.position)
     if (missing.length === 0) return
-    await this.#write(piece, last.header.lastOffset + 1)
+    await this.#write(piece, last.header.lastOffset + 1, true)
     onWritten(
       missing.reduce((sum, { header }) => sum + header.recordCount, 0),
       piece.bytes.length,
@@ -88,15 +104,23 @@ export class PartitionRestore {
     if (limiter !== null) await limiter.pace(piece.bytes.length, signal)
   }
 
-  /** Repeats the request until the log ends at `endOffset` or beyond. */
-  async #write(piece: BatchPiece, endOffset: number): Promise<void> {
+  /** Repeats the request until the log ends at `endOffset` or beyond, or the leader needs the next piece as well. */
+  async #write(next: BatchPiece, endOffset: number, hasMore: boolean): Promise<void> {
     const { signal } = this.#context
+    const piece = await this.#withUncommitted(next)
     let failureCount = 0
     let failingSinceMs = 0
     while (this.position < endOffset) {
       try {
-        this.position = await this.#send(batchesFrom(piece, this.position), endOffset)
+        const batches = batchesFrom(piece, this.position)
+        const position = await this.#send(batches, endOffset, failureCount)
         failureCount = 0
+        if (position > this.position) this.position = position
+        else if (!hasMore) await delay(NEW_LEADER_POLL_MS, signal)
+        else {
+          this.#uncommitted = batches
+          return
+        }
       } catch (error) {
         if (!isStratalogError(error)) throw error
         const logEndOffset = Number(error.metadata['logEndOffset'])
@@ -113,17 +137,41 @@ export class PartitionRestore {
     }
   }
 
+  async #withUncommitted(next: BatchPiece): Promise<BatchPiece> {
+    const uncommitted = this.#uncommitted
+    if (uncommitted === null) return next
+    this.#uncommitted = null
+    const pieceOf = (bytes: Buffer): BatchPiece => ({ bytes, batches: [...iterateBatches(bytes)] })
+    if (uncommitted.length + next.bytes.length <= REQUEST_BYTES_MAX)
+      return pieceOf(Buffer.concat([uncommitted, next.bytes]))
+    const piece = pieceOf(uncommitted)
+    await this.#write(piece, piece.batches.at(-1)!.header.lastOffset + 1, false)
+    return next
+  }
+
   /** @returns the new end of the log. */
-  async #send(recordBatches: Buffer, endOffset: number): Promise<number> {
+  async #send(recordBatches: Buffer, endOffset: number, failureCount: number): Promise<number> {
     const { client, signal } = this.#context
-    const { topic, partition } = this.#target
-    const broker = await client.metadata.leader(topic, partition, { signal })
+    const broker = failureCount === 0 && this.#broker !== null ? this.#broker : await this.#candidate(failureCount)
     const request = { ...this.#target, startOffset: this.position, endOffset, recordBatches }
     const response = await retryWhileThrottled(
       () => client.call(ProduceService.restoreBatches, request, { broker, signal }),
       signal,
     )
+    this.#broker = broker
     return response.endOffset
+  }
+
+  async #candidate(failureCount: number): Promise<BrokerAddress> {
+    const { client, signal } = this.#context
+    const { topic, partition } = this.#target
+    if (failureCount > 0) {
+      const replicas = (await client.metadata.topic(topic, { signal })).partitions[partition]?.liveReplicas ?? []
+      const { brokers } = await client.admin.describeCluster({ signal })
+      const address = brokers.find(({ brokerId }) => brokerId === replicas[failureCount % replicas.length])?.address
+      if (address) return address
+    }
+    return await client.metadata.leader(topic, partition, { signal })
   }
 
   /** Whether the partition has only records from the backup. This is judged by its last batch. */

@@ -71,7 +71,7 @@ export async function writeTopics(
       onWarning({
         code: 'RESTORE_REPEATED',
         message,
-        hint: 'a leader change interrupts it, so do not restart or drain brokers until the import has ended',
+        hint: 'no action is needed',
       })
     }
   }

@@ -23,7 +23,7 @@ export class RestoreApi {
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   holdStandbys(context: RequestContext, topics: readonly string[], isHeld: boolean): void {
     this.#broker.access.assertOnCluster(context, 'alter')
-    this.#broker.standbyHolds.set(topics, isHeld)
+    this.#broker.restoreHolds.set(topics, isHeld)
   }
 
   /**

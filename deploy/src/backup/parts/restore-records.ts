@@ -3,8 +3,8 @@
  *
  * For a topic that already exists, the restore appends after its last record. restore.ts has checked such topics.
  *
- * If a partition changes leaders during the restore, the new leader writes a control batch. That batch may take an
- * offset that the backup needs for a record. If this run created the topic and no other client has written to it, the
+ * A control batch may take an offset that the backup needs for a record, as when a partition moves, or its new leader
+ * does not know of the restore. If this run created the topic and no other client has written to it, the
  * topic is then deleted and restored again.
  */
 import { type Client, delay, isStratalogError, sendChangeOnce, type TopicMetadata } from '@stratalog/client'
@@ -24,20 +24,20 @@ import {
 } from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
-/** A third of the time after which a hold expires. */
-const RENEWAL_MS = 10_000
+/** Short, so that a broker that has restarted knows of the holds before it leads again. */
+const RENEWAL_MS = 1000
 const TIMEOUT_MS = 5000
 
 /** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
 const LEADER_WAIT_TIMEOUT_MS = 10_000
 const LEADER_POLL_INTERVAL_MS = 200
-/** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
+/** Maximum attempts to restore a topic in which control batches take offsets. */
 const ATTEMPTS_MAX = 5
 
 /** Creates the missing topics and writes their records. Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
 export function restoreRecords(run: RestoreRun): Promise<void> {
-  const names = run.plan.topics.map(({ name }) => name)
-  return withStandbysHeld(run.client, names, run.options.signal, () => restoreTopics(run))
+  const names = run.plan.topics.flatMap((topic) => (isOriginalTopicStillPresent(run, topic) ? [] : topic.name))
+  return withHolds(run.client, names, run.options.signal, () => restoreTopics(run))
 }
 
 async function restoreTopics(run: RestoreRun): Promise<void> {
@@ -75,8 +75,8 @@ async function restoreTopics(run: RestoreRun): Promise<void> {
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
-        message: `a partition of ${topic.name} changed leaders, and the new leader's control record took an offset that the backup needs`,
-        hint: 'the topic is restored from the beginning; do not restart or drain brokers until then',
+        message: `a partition of ${topic.name} was moved or has restarted, and a control record took an offset that the backup needs`,
+        hint: 'the topic is restored from the beginning; do not move its partitions until then',
       })
       await client.admin.deleteTopic(topic.name, { permanent: true, signal })
     }
@@ -168,11 +168,7 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
   }
 }
 
-/**
- * Waits, with a timeout, until each partition is led by its preferred replica. Otherwise the cluster would move
- * leadership there during the restore. A new leader of a non-empty log writes a control batch, which would take an
- * offset that the backup needs.
- */
+/** Waits, with a timeout, for the preferred leaders, so that leadership does not move during the restore. */
 async function waitForPreferredLeaders(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
   const deadlineMs = performance.now() + LEADER_WAIT_TIMEOUT_MS
   while (performance.now() < deadlineMs) {
@@ -184,17 +180,16 @@ async function waitForPreferredLeaders(client: Client, names: readonly string[],
 }
 
 /**
- * Keeps the brokers from adding standby replicas to topics while they are restored; see `HoldStandbys` in produce.proto.
+ * Keeps the brokers from writing control batches to topics while they are restored; see `HoldStandbys` in produce.proto.
  * Runs `work` with the holds in place. A broker that misses them can only cause the repetition of a topic.
  */
-async function withStandbysHeld(
+async function withHolds(
   client: Client,
   topics: readonly string[],
   signal: AbortSignal,
   work: () => Promise<void>,
 ): Promise<void> {
   const { brokers } = await client.admin.describeCluster({ signal })
-  if (!brokers.some(({ standby }) => standby)) return await work()
   const addresses = brokers.flatMap(({ address, standby }) => (standby || address === null ? [] : [address]))
   const send = (release: boolean): Promise<unknown> =>
     Promise.all(
@@ -209,7 +204,7 @@ async function withStandbysHeld(
   let sending = send(false)
   await sending
   const timer = setInterval(() => {
-    sending = send(false)
+    sending = Promise.all([sending, send(false)])
   }, RENEWAL_MS)
   try {
     await work()

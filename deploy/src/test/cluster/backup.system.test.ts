@@ -202,7 +202,7 @@ it('a repeated restore changes nothing, and a restore over other records is reje
   assert.deepEqual(await recordsOf(target.client, 'live-before'), await recordsOf(source.client, 'live'))
 })
 
-it('a topic whose leader changes during the restore is restored from the start', async () => {
+it('a restore continues through leader changes', async () => {
   await using producer = createProducer(source.client)
   await source.client.admin.createTopic({ name: 'large', partitionCount: 1 })
   for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: random.bytes(100_000) })
@@ -215,8 +215,9 @@ it('a topic whose leader changes during the restore is restored from the start',
   }
   await target.until(isBegun, () => 'nothing is restored')
   const [topic] = await admin.describeTopics(['large'])
-  await admin.transferLeader('large', 0, topic!.partitions[0]!.replicas[1]!)
-  assert.match((await restoring).stderr, /RESTORE_REPEATED/)
+  for (const brokerId of topic!.partitions[0]!.replicas.toReversed()) await admin.transferLeader('large', 0, brokerId)
+  assert.doesNotMatch((await restoring).stderr, /RESTORE_REPEATED/)
+  assert.deepEqual((await admin.describeTopics(['large']))[0]!.topicId, topic!.topicId)
   assert.deepEqual(await recordsOf(target.client, 'large'), await recordsOf(source.client, 'large'))
 })
 
