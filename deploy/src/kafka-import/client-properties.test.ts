@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '@stratalog/test-support'
-import { readProperties, securityOf } from './client-properties.ts'
+import { registryAccessOf, securityOf } from './client-properties.ts'
+import { readProperties } from './properties-file.ts'
 
 test('comments, continued lines and escapes are read as in Java', (t) => {
   const file = join(temporaryDirectory(t), 'client.properties')
@@ -23,11 +24,48 @@ test('comments, continued lines and escapes are read as in Java', (t) => {
   })
 })
 
+test("librdkafka's names are read without escapes, also after a byte order mark", (t) => {
+  const file = join(temporaryDirectory(t), 'kcat.conf')
+  writeFileSync(
+    file,
+    '\ufeffsecurity.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=corp\\tom\nsasl.password=x',
+  )
+  assert.deepEqual(securityOf(readProperties(file)).sasl, { mechanism: 'PLAIN', user: 'corp\\tom', password: 'x' })
+})
+
+test('config providers replace their placeholders', (t) => {
+  const directory = temporaryDirectory(t)
+  const [file, secrets] = [join(directory, 'client.properties'), join(directory, 'secrets')]
+  writeFileSync(secrets, 'password=sesame')
+  const resolve = (placeholder: string, type = 'org.apache.kafka.common.config.provider.FileConfigProvider') => {
+    writeFileSync(file, `config.providers.own.class=${type}\nsasl.password=<\${${placeholder}}>`)
+    return readProperties(file).get('sasl.password')
+  }
+  assert.equal(resolve(`own:${secrets}:password`), '<sesame>')
+  assert.equal(resolve(`directory:${directory}:secrets`), '<password=sesame>')
+  assert.equal(resolve('env:PATH'), `<${process.env['PATH']}>`)
+  assert.match(resolve('no:provider')!, /no:provider/)
+  assert.throws(() => resolve(`file:${secrets}:other`), /has no other/)
+  assert.throws(() => resolve('own:a:b', 'com.example.VaultProvider'), /needs the config provider com.example/)
+})
+
+test('the registry gets its own credentials, or those of SASL', () => {
+  const authOf = (properties: object) => registryAccessOf(new Map(Object.entries(properties)), 'http://r').options.auth
+  const login = { user: 'a', password: 'b:c' }
+  assert.deepEqual(authOf({ 'schema.registry.basic.auth.user.info': 'a:b:c' }), login)
+  const inherited = { 'basic.auth.credentials.source': 'SASL_INHERIT', 'sasl.username': 'a', 'sasl.password': 'b:c' }
+  assert.deepEqual(authOf(inherited), login)
+  assert.deepEqual(authOf({ 'bearer.auth.token': 't' }), { token: 't' })
+  assert.throws(() => authOf({ 'schema.registry.ssl.provider': 'x' }), /property schema.registry.ssl.provider/)
+})
+
 test('what cannot be used is refused', (t) => {
   const garbage = join(temporaryDirectory(t), 'trust.jks')
   writeFileSync(garbage, 'no store')
   for (const [properties, message] of [
     [{ 'security.protocol': 'TLS' }, /security.protocol is TLS/],
+    [{ 'ssl.truststore.locaton': garbage }, /does not support the property ssl.truststore.locaton/],
+    [{ 'sasl.client.callback.handler.class': 'Handler' }, /does not support the property sasl.client/],
     [{ 'security.protocol': 'SASL_SSL' }, /sasl.mechanism is GSSAPI/],
     [{ 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN' }, /no username/],
     [{ 'security.protocol': 'SSL', 'ssl.keystore.key': 'no key' }, /key store cannot be read/],

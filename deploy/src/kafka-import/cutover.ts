@@ -88,6 +88,7 @@ const SAMPLE_BYTES = 64 * 1024
 export interface ImportPlan {
   readonly topics: readonly TargetTopic[]
   readonly groups: readonly SourceGroup[]
+  readonly skippedTopics: readonly string[]
   readonly access: SourceAccess
   readonly bounds: AllBounds
   /** The `performance.now()` time of `bounds`. */
@@ -154,7 +155,11 @@ export async function cutOver(context: ImportContext, plan: ImportPlan, options:
 }
 
 /** Returns the groups as they are now. */
-async function assertIdle(context: ImportContext, plan: ImportPlan, consequence: string): Promise<SourceGroup[]> {
+async function assertIdle(
+  context: ImportContext,
+  plan: ImportPlan,
+  consequence: string,
+): Promise<readonly SourceGroup[]> {
   const { topics, groups } = await selectSource(context)
   const planned = new Set(plan.topics.map(({ source }) => source.topicId))
   const activity = [
@@ -165,7 +170,7 @@ async function assertIdle(context: ImportContext, plan: ImportPlan, consequence:
     ),
   ]
   if (activity.length === 0) return groups
-  const hint = `${consequence}; stop those clients, and run the command again. --follow copies while Kafka is in use`
+  const hint = `${consequence}; stop those clients or --exclude their topics, and run the command again. --follow copies while Kafka is in use`
   throw new CommandError('BLOCKED', `Kafka is in use: ${activity.join('; ')}`, hint)
 }
 

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import type { Acl } from '@stratalog/client'
 import { mapConcurrently } from '@stratalog/proto'
-import { decodeBatch } from '@stratalog/proto/records'
+import { baseOffsetOf, decodeBatch } from '@stratalog/proto/records'
 import type { SchemaKey } from '@stratalog/registry'
 import { RegistryCopy } from '@stratalog/registry/state'
 import { formatNames } from '../backup/backup-summary.ts'
@@ -15,6 +15,8 @@ import type { SourceBounds } from './kafka-cluster.ts'
 import { isKafkaError, KafkaError } from './kafka-error.ts'
 import { PartitionReader } from './partition-reader.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
+
+const TIERING_KEYS = [TIERING_KEY, 'confluent.tier.enable', 'redpanda.remote.write']
 
 /** By topic, then partition. */
 export type AllBounds = ReadonlyMap<string, readonly SourceBounds[]>
@@ -141,10 +143,32 @@ export function findDifferences(topics: readonly TargetTopic[], groups: readonly
     ),
     ...listed(
       "these are tiered in Kafka, and get the target's default for that:",
-      namesOf((topic) => !topic.isAttached && settingOf(topic, 'remote.storage.enable') === 'true'),
+      namesOf((topic) => !topic.isAttached && isTiered(topic)),
     ),
     ...listed('Kafka Streams needs group.protocol=classic for', groupsOf(groups, 'streams')),
   ]
+}
+
+export function isTiered({ sourceConfigs }: PlannedImport): boolean {
+  return sourceConfigs.some(({ key, value }) => TIERING_KEYS.includes(key) && value === 'true')
+}
+
+/** Extrapolates from a sample in the middle of each partition, because brokers report only the size on their disks. */
+export async function estimateBytes(
+  { kafka }: ImportContext,
+  { source }: PlannedImport,
+  bounds: readonly SourceBounds[],
+): Promise<number> {
+  let bytes = 0
+  for (const [partition, { startOffset, stableOffset }] of bounds.entries()) {
+    if (startOffset >= stableOffset) continue
+    const offset = Math.floor((startOffset + stableOffset) / 2)
+    const reader = new PartitionReader(kafka, source, partition, 16 * SAMPLE_BYTES)
+    const { chunks, nextOffset } = await reader.read(offset, stableOffset)
+    const offsetCount = nextOffset - Math.min(offset, chunks[0] ? baseOffsetOf(chunks[0], 0) : offset)
+    bytes += (chunks.reduce((sum, { length }) => sum + length, 0) * (stableOffset - startOffset)) / offsetCount
+  }
+  return Math.round(bytes)
 }
 
 function groupsOf(groups: readonly SourceGroup[], type: string): string[] {
@@ -207,6 +231,10 @@ export async function findSchemaUse(
 export function findOmissions(groups: readonly SourceGroup[], access: SourceAccess): string[] {
   return [
     ...listed('the progress of share groups is not copied:', groupsOf(groups, 'share')),
+    ...listed(
+      'the user of the import may not read the offsets of these groups, which --group can leave out:',
+      groups.flatMap(({ groupId, isDenied }) => (isDenied ? groupId : [])),
+    ),
     ...(groups.some(({ groupId, offsets }) => groupId === '' && offsets.length > 0)
       ? ['the offsets of the group with an empty id are not copied']
       : []),

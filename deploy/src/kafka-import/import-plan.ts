@@ -11,6 +11,7 @@ export interface ImportSelection {
   /** Names, in which `*` stands for any text. Without both lists, everything is selected. */
   readonly topics: readonly string[]
   readonly groups: readonly string[]
+  readonly excludedTopics: readonly string[]
   /** Null follows Kafka where that suits Raft. */
   readonly replicationFactor: number | null
 }
@@ -52,52 +53,75 @@ export interface TargetTopic extends PlannedImport {
 const ALWAYS_COPIED =
   /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms|m..\.compaction\.lag\.ms|message\.timestamp\.type|compression\.type)$/
 
+/** Topics that the source writes for itself, but does not mark as internal. */
+const SOURCE_OWNED =
+  /^(__(remote_log_metadata|share_group_state|amazon_msk_canary.*|redpanda.*)|_redpanda[._].*|_confluent(_balancer_.*|-(metrics|telemetry-metrics|command|license|link-metadata|tier-state)))$/
+
+export interface SelectedSource {
+  readonly topics: readonly PlannedImport[]
+  readonly groups: readonly SourceGroup[]
+  /** The topics that are excluded, or are the source's own. */
+  readonly skippedTopics: readonly string[]
+}
+
 /** Errors: UNKNOWN_TOPIC_OR_PARTITION or GROUP_ID_NOT_FOUND for a name that matches nothing; KafkaError. */
-export async function selectSource({
-  kafka,
-  stage,
-  selection,
-}: ImportContext): Promise<{ topics: PlannedImport[]; groups: SourceGroup[] }> {
-  const allGroups = await readGroups(kafka)
-  const isAll = selection.topics.length + selection.groups.length === 0
-  const namedGroups = matching(selection.groups, allGroups, ({ groupId }) => groupId, 'group')
-  const namedTopics = matching(selection.topics, [...kafka.topics.values()], ({ name }) => name, 'topic')
-  const names = new Set([
-    ...namedTopics.map(({ name }) => name),
-    ...namedGroups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)),
+export async function selectSource({ kafka, stage, selection }: ImportContext): Promise<SelectedSource> {
+  const hasNamedGroups = selection.groups.length > 0
+  const isAll = !hasNamedGroups && selection.topics.length === 0
+  const found = await readGroups(kafka, (id) => !hasNamedGroups || selection.groups.some((each) => matches(each, id)))
+  const all = [...kafka.topics.keys()]
+  matching(
+    selection.groups,
+    found.map(({ groupId }) => groupId),
+    'group',
+  )
+  const wanted = new Set([
+    ...(isAll ? all : matching(selection.topics, all, 'topic')),
+    ...(hasNamedGroups ? found.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)) : []),
   ])
-  const sources = [...kafka.topics.values()].filter(({ name }) => (isAll ? !name.startsWith('__') : names.has(name)))
+  const excluded = new Set(matching(selection.excludedTopics, all, 'topic'))
+  const isSkipped = (name: string): boolean =>
+    excluded.has(name) || (SOURCE_OWNED.test(name) && !selection.topics.includes(name))
+  const skippedTopics = all.filter((name) => wanted.has(name) && isSkipped(name))
+  const sources = [...kafka.topics.values()].filter(({ name }) => wanted.has(name) && !isSkipped(name))
   const selected = new Set(sources.map(({ name }) => name))
-  const groups = (selection.groups.length > 0 ? namedGroups : allGroups)
+  // A group without offsets in these topics, such as that of a schema registry, has nothing to copy and blocks nothing.
+  const groups = found
     .map((group) => ({ ...group, offsets: group.offsets.filter(({ topic }) => selected.has(topic)) }))
-    .filter(({ offsets }) => isAll || selection.groups.length > 0 || offsets.length > 0)
+    .filter(
+      ({ offsets, isDenied, groupType }) =>
+        hasNamedGroups || isDenied || offsets.length > 0 || (isAll && groupType === 'share'),
+    )
   const plan = async (source: SourceTopic): Promise<PlannedImport> => {
-    const sourceConfigs = await readConfigs(kafka, source)
+    const sourceConfigs = (await readConfigs(kafka, source)).map(withoutUnlimited)
     const settingOf = (key: string): string => sourceConfigs.find((each) => each.key === key)?.value ?? ''
     const tombstoneMs = settingOf('cleanup.policy').includes('compact')
-      ? Number(settingOf('delete.retention.ms'))
+      ? Number(settingOf('delete.retention.ms') || Number.MAX_SAFE_INTEGER)
       : null
     return { source, sourceConfigs, tombstoneMs, note: await stage.readNote(source.name) }
   }
-  return { topics: await mapConcurrently(sources, REQUESTS_IN_FLIGHT_MAX, plan), groups }
+  return { topics: await mapConcurrently(sources, REQUESTS_IN_FLIGHT_MAX, plan), groups, skippedTopics }
 }
 
-function matching<Item>(
-  patterns: readonly string[],
-  items: readonly Item[],
-  nameOf: (item: Item) => string,
-  kind: 'topic' | 'group',
-): Item[] {
-  const found = patterns.flatMap((pattern) => {
-    const expression = new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*')}$`)
-    const matches = items.filter((item) => expression.test(nameOf(item)))
-    if (matches.length > 0) return matches
+/** Redpanda keeps tombstones forever by default, and reports that as -1. */
+function withoutUnlimited(config: SourceConfig): SourceConfig {
+  const isUnlimited = config.key === 'delete.retention.ms' && config.value === '-1'
+  return isUnlimited ? { ...config, value: String(Number.MAX_SAFE_INTEGER) } : config
+}
+
+function matches(pattern: string, name: string): boolean {
+  return new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*')}$`).test(name)
+}
+
+function matching(patterns: readonly string[], names: readonly string[], kind: 'topic' | 'group'): string[] {
+  return patterns.flatMap((pattern) => {
+    const found = names.filter((name) => matches(pattern, name))
+    if (found.length > 0) return found
     const code = kind === 'topic' ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'GROUP_ID_NOT_FOUND'
     throw new StratalogError(code, `Kafka has no ${kind} ${pattern}`, {
       hint: 'Check the name, and that the user may describe it.',
     })
   })
-  return [...new Set(found)]
 }
 
 /** Writes nothing. */

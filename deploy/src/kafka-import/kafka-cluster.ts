@@ -1,9 +1,9 @@
 /** Sends requests to the brokers of the source, and knows its topics. Invariant: no request changes the source. */
 import { createHash } from 'node:crypto'
-import { type Api, type Draft, ListOffsets, Metadata, NO_UUID, type VersionRange } from '@stratalog/kafka'
+import { type Api, ListOffsets, Metadata, NO_UUID, type VersionRange } from '@stratalog/kafka'
 import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted } from '@stratalog/proto/waiting'
 import type { KafkaSecurity } from './client-properties.ts'
-import { type Address, KafkaConnection } from './kafka-connection.ts'
+import { type Address, KafkaConnection, type RequestOf } from './kafka-connection.ts'
 import { checked, KafkaError } from './kafka-error.ts'
 
 export interface SourceTopic {
@@ -83,7 +83,7 @@ export class KafkaCluster implements Disposable {
     brokerId: number | null,
     api: Api<Request, Response>,
     versions: VersionRange,
-    request: Draft<Request>,
+    request: RequestOf<Request>,
   ): Promise<Response> {
     const ids = [...this.brokers.keys()]
     const address = this.brokers.get(brokerId ?? ids[Math.floor(Math.random() * ids.length)]!)
@@ -119,7 +119,7 @@ export class KafkaCluster implements Disposable {
           id === leaderId ? { partitionIndex, timestamp } : [],
         )
         const request = { replicaId: -1, isolationLevel, topics: [{ name: topic.name, partitions }] }
-        for (const each of (await this.send(leaderId, ListOffsets, [5, 6], request)).topics[0]!.partitions)
+        for (const each of (await this.send(leaderId, ListOffsets, [2, 6], request)).topics[0]!.partitions)
           offsets[each.partitionIndex] = checked(each, `the offsets of ${topic.name}-${each.partitionIndex}`).offset
       }
       return offsets
@@ -138,7 +138,7 @@ export class KafkaCluster implements Disposable {
 
   async #readMetadata(address: Address): Promise<void> {
     const request = { topics: null, allowAutoTopicCreation: false }
-    const response = await this.#withConnection(address, (connection) => connection.call(Metadata, [9, 12], request))
+    const response = await this.#withConnection(address, (connection) => connection.call(Metadata, [4, 12], request))
     if (response.brokers.length === 0) throw new KafkaError('LEADER_NOT_AVAILABLE', 'Kafka lists no brokers')
     const clusterId = response.clusterId ?? 'kafka'
     if (this.clusterId !== '' && clusterId !== this.clusterId) {

@@ -22,6 +22,9 @@ export interface Address {
   readonly port: number
 }
 
+/** A function receives the version that is used. */
+export type RequestOf<Request> = Draft<Request> | ((version: number) => Draft<Request>)
+
 const SILENCE_MS_MAX = 30_000
 /** Also less than the size that the first bytes of a TLS alert or an HTTP response would give. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024
@@ -60,7 +63,7 @@ export class KafkaConnection {
   async call<Request, Response>(
     api: Api<Request, Response>,
     [first, last]: VersionRange,
-    request: Draft<Request>,
+    request: RequestOf<Request>,
   ): Promise<Response> {
     const [min, max] = this.#versions.get(api.key) ?? [0, -1]
     const version = Math.min(last, max)
@@ -69,11 +72,13 @@ export class KafkaConnection {
       throw new KafkaError(
         'UNSUPPORTED_VERSION',
         message,
-        "the import needs Kafka 2.7 or later, and a broker's address rather than a controller's",
+        "give a broker's address rather than a controller's, or upgrade Kafka to 2.7 or later",
       )
     }
     const header = { correlationId: ++this.#correlationId, clientId: 'stratalog-import' }
-    const frame = Buffer.concat(encodeRequest(api, version, header, request))
+    const frame = Buffer.concat(
+      encodeRequest(api, version, header, request instanceof Function ? request(version) : request),
+    )
     try {
       this.#socket.write(frame)
       return decodeResponse(api, version, await this.#readFrame()).message

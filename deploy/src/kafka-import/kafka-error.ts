@@ -4,7 +4,8 @@ import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 
 const UNAVAILABLE_HINT = 'check the address and --command-config, and run the command again to continue'
-const REJECTED_HINT =
+const REJECTED_HINT = "see the log of Kafka's broker, and run the command again to continue"
+const DENIED_HINT =
   'the user of --command-config needs Read and DescribeConfigs on the topics, and Describe on the groups and the cluster'
 
 export class KafkaError extends CommandError {
@@ -13,9 +14,15 @@ export class KafkaError extends CommandError {
   readonly isRetriable: boolean
 
   constructor(kind: string, message: string, hint?: string) {
-    const isRetriable = RETRIABLE_ERRORS.has(kind as KafkaErrorName)
+    // Kafka reports a failed read of its bucket as an unknown error.
+    const isRetriable = RETRIABLE_ERRORS.has(kind as KafkaErrorName) || kind === 'UNKNOWN_SERVER_ERROR'
     if (isRetriable) super('KAFKA_UNAVAILABLE', message, hint ?? UNAVAILABLE_HINT, EXIT_STATUS.unreachable)
-    else super('KAFKA_REQUEST_REJECTED', message, hint ?? REJECTED_HINT)
+    else
+      super(
+        'KAFKA_REQUEST_REJECTED',
+        message,
+        hint ?? (kind.endsWith('AUTHORIZATION_FAILED') ? DENIED_HINT : REJECTED_HINT),
+      )
     this.kind = kind
     this.isRetriable = isRetriable
   }

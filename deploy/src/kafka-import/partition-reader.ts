@@ -1,7 +1,15 @@
 /** Reads the committed batches of a Kafka partition, without markers, aborted batches and producer ids. */
 import { Fetch, type FetchResponse } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
-import { lastOffsetOf, removeProducer, sizeOf, stampBatch, validateBatch } from '@stratalog/proto/records'
+import {
+  baseOffsetOf,
+  lastOffsetOf,
+  leaderEpochOf,
+  removeProducer,
+  sizeOf,
+  stampBatch,
+  validateBatch,
+} from '@stratalog/proto/records'
 import { delay } from '@stratalog/proto/waiting'
 import type { KafkaCluster, SourceTopic } from './kafka-cluster.ts'
 import { checked, KafkaError } from './kafka-error.ts'
@@ -17,6 +25,8 @@ type Fetched = FetchResponse['responses'][number]['partitions'][number]
 const MAGIC_POSITION = 16
 /** A batch must fit into one request to the target. */
 const BATCH_BYTES_MAX = 63 * 1024 * 1024
+/** Only existing offsets are requested, so this limits only a read from Kafka's bucket. */
+const FETCH_WAIT_MS = 10_000
 const BATCH_HINT =
   'delete the records up to this batch with kafka-delete-records.sh, or copy the topic with your own program'
 const FORMAT_HINT = 'copy this topic with MirrorMaker 2, or wait until retention has deleted its old records'
@@ -26,7 +36,7 @@ export class PartitionReader {
   readonly #topic: SourceTopic
   readonly #partition: number
   readonly #fetchBytes: number
-  /** The last response. Its epoch lets the broker notice that the log was truncated since. */
+  /** The last response. Its epoch shows whether the log was truncated since. */
   #last: (BatchRead & { readonly fromOffset: number; readonly leaderEpoch: number }) | null = null
 
   constructor(kafka: KafkaCluster, topic: SourceTopic, partition: number, fetchBytes: number) {
@@ -43,8 +53,10 @@ export class PartitionReader {
   async read(fromOffset: number, endOffset: number): Promise<BatchRead> {
     let last = this.#last
     if (last === null || fromOffset < last.fromOffset || fromOffset >= last.nextOffset) {
-      const lastEpoch = last?.nextOffset === fromOffset ? last.leaderEpoch : -1
-      last = { fromOffset, ...this.#committedIn(await this.#fetch(fromOffset, lastEpoch), fromOffset) }
+      const previous = last
+      last = { fromOffset, ...this.#committedIn(await this.#fetch(fromOffset, this.#fetchBytes), fromOffset) }
+      if (previous?.nextOffset === fromOffset && previous.leaderEpoch !== last.leaderEpoch)
+        await this.#assertEpochAt(fromOffset - 1, previous.leaderEpoch)
       this.#last = last
     }
     const chunks = last.chunks.filter(
@@ -57,23 +69,29 @@ export class PartitionReader {
     return `${this.#topic.name}-${this.#partition}`
   }
 
-  #fetch(fetchOffset: number, lastFetchedEpoch: number): Promise<Fetched> {
+  /** Only another leader can have replaced records. Fetch has its own check only from version 12 on. */
+  async #assertEpochAt(offset: number, leaderEpoch: number): Promise<void> {
+    const batch = (await this.#fetch(offset, 1)).records!
+    // Compaction may have removed that batch.
+    if (baseOffsetOf(batch, 0) > offset || leaderEpochOf(batch, 0) === leaderEpoch) return
+    throw new KafkaError('OFFSET_OUT_OF_RANGE', `${this.#name} was truncated in Kafka`, 'run the command again')
+  }
+
+  #fetch(fetchOffset: number, partitionMaxBytes: number): Promise<Fetched> {
     const kafka = this.#kafka
-    const wanted = { partition: this.#partition, fetchOffset, lastFetchedEpoch, partitionMaxBytes: this.#fetchBytes }
+    const wanted = { partition: this.#partition, fetchOffset, partitionMaxBytes }
     const request = {
-      maxWaitMs: 500,
+      maxWaitMs: FETCH_WAIT_MS,
       minBytes: 1,
       isolationLevel: 1,
       topics: [{ topic: this.#topic.name, partitions: [wanted] }],
     }
     return kafka.retrying(async () => {
       for (;;) {
-        const response = await kafka.send(kafka.leaderOf(this.#topic, this.#partition), Fetch, [12, 12], request)
+        const response = await kafka.send(kafka.leaderOf(this.#topic, this.#partition), Fetch, [4, 12], request)
         const fetched = checked(response, this.#name).responses[0]?.partitions[0]
         if (fetched !== undefined) checked(fetched, `offset ${fetchOffset} of ${this.#name}`)
         if (fetched?.records?.length) return fetched
-        if (fetched !== undefined && fetched.divergingEpoch.endOffset >= 0)
-          throw new KafkaError('OFFSET_OUT_OF_RANGE', `${this.#name} was truncated in Kafka`, 'run the command again')
         // An empty response never means that there are no records: a quota and a new leader cause one too.
         if (response.throttleTimeMs <= 0)
           throw new KafkaError(

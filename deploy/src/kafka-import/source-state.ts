@@ -4,6 +4,7 @@ import {
   DescribeAcls,
   DescribeClientQuotas,
   DescribeConfigs,
+  DescribeGroups,
   DescribeLogDirs,
   DescribeUserScramCredentials,
   ListGroups,
@@ -36,6 +37,8 @@ export interface SourceGroup {
   readonly hasMembers: boolean
   /** Whether an open transaction has offsets of the group. */
   readonly isPending: boolean
+  /** Whether the import's user may list the group, but not read its offsets. */
+  readonly isDenied: boolean
   readonly offsets: readonly { topic: string; partition: number; offset: number; metadata: string }[]
 }
 
@@ -67,7 +70,7 @@ export function readConfigs(kafka: KafkaCluster, topic: SourceTopic): Promise<So
   })
 }
 
-/** Returns the bytes on the leaders' disks by topic. It lacks what a broker does not tell. */
+/** Returns the bytes on the leaders' disks by topic. It omits topics for which a leader does not tell. */
 export async function readSizes(kafka: KafkaCluster): Promise<Map<string, number>> {
   const sizes = new Map<string, number>()
   for (const brokerId of kafka.brokers.keys()) {
@@ -75,33 +78,62 @@ export async function readSizes(kafka: KafkaCluster): Promise<Map<string, number
       if (!(error instanceof KafkaError)) throw error
     })
     for (const { name, partitions } of response?.results.flatMap(({ topics }) => topics) ?? []) {
-      for (const { partitionIndex, partitionSize, isFutureKey } of partitions) {
-        if (isFutureKey || kafka.topics.get(name)?.leaderIds[partitionIndex] !== brokerId) continue
-        sizes.set(name, (sizes.get(name) ?? 0) + partitionSize)
+      for (const { partitionIndex, partitionSize } of partitions) {
+        // Redpanda lists a partition again for its bucket, and so does Kafka while it moves to another disk.
+        const key = `${name}/${partitionIndex}/${brokerId}`
+        sizes.set(key, Math.max(sizes.get(key) ?? 0, partitionSize))
       }
     }
   }
-  return sizes
+  const totals = [...kafka.topics.values()].map(({ name, leaderIds }) => {
+    const sizeOf = (partition: number): number =>
+      sizes.get(`${name}/${partition}/${leaderIds[partition]}`) ?? Number.NaN
+    return [name, leaderIds.reduce((sum, _, partition) => sum + sizeOf(partition), 0)] as const
+  })
+  return new Map(totals.filter(([, bytes]) => !Number.isNaN(bytes)))
 }
 
-export function readGroups(kafka: KafkaCluster): Promise<SourceGroup[]> {
+export function readGroups(kafka: KafkaCluster, isWanted: (groupId: string) => boolean): Promise<SourceGroup[]> {
   return kafka.retrying(async () => {
     await kafka.refresh()
     if (kafka.hasOfflineCoordinator)
       throw new KafkaError('COORDINATOR_NOT_AVAILABLE', 'some groups in Kafka have no coordinator')
     const groups: SourceGroup[] = []
     for (const brokerId of kafka.brokers.keys()) {
-      const listed = checked(await kafka.send(brokerId, ListGroups, [4, 5], {}), 'the list of groups').groups
+      const listed = checked(await kafka.send(brokerId, ListGroups, [0, 5], {}), 'the list of groups').groups
       const read = async ({ groupId, protocolType, groupState, groupType }: (typeof listed)[number]): Promise<void> => {
-        const hasMembers = !['Empty', 'Dead'].includes(groupState)
-        const committed =
-          groupType === 'share' ? { offsets: [], isPending: false } : await readOffsets(kafka, brokerId, groupId)
-        groups.push({ groupId, protocolType, groupType, hasMembers, ...committed })
+        const group = {
+          groupId,
+          protocolType,
+          groupType,
+          hasMembers: false,
+          isPending: false,
+          isDenied: false,
+          offsets: [],
+        }
+        try {
+          const hasMembers = !['Empty', 'Dead'].includes(groupState || (await readState(kafka, brokerId, groupId)))
+          const committed = groupType === 'share' ? {} : await readOffsets(kafka, brokerId, groupId)
+          groups.push({ ...group, hasMembers, ...committed })
+        } catch (error) {
+          if (!isKafkaError(error, 'GROUP_AUTHORIZATION_FAILED')) throw error
+          groups.push({ ...group, isDenied: true })
+        }
       }
-      await mapConcurrently(listed, REQUESTS_IN_FLIGHT_MAX, read)
+      await mapConcurrently(
+        listed.filter(({ groupId }) => isWanted(groupId)),
+        REQUESTS_IN_FLIGHT_MAX,
+        read,
+      )
     }
     return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
   })
+}
+
+/** For brokers whose list of groups has no states. */
+async function readState(kafka: KafkaCluster, brokerId: number, groupId: string): Promise<string> {
+  const { groups } = await kafka.send(brokerId, DescribeGroups, [0, 4], { groups: [groupId] })
+  return checked(groups[0]!, `the state of group ${groupId}`).groupState
 }
 
 async function readOffsets(
@@ -112,7 +144,11 @@ async function readOffsets(
 ): Promise<Pick<SourceGroup, 'offsets' | 'isPending'>> {
   const subject = `the offsets of group ${groupId}`
   try {
-    const response = await kafka.send(brokerId, OffsetFetch, [7, 7], { groupId, topics: null, requireStable })
+    const response = await kafka.send(brokerId, OffsetFetch, [2, 7], (version) => ({
+      groupId,
+      topics: null,
+      requireStable: requireStable && version === 7,
+    }))
     const offsets = checked(response, subject).topics.flatMap(({ name: topic, partitions }) =>
       partitions.flatMap((each) => {
         const { partitionIndex: partition, committedOffset: offset, metadata } = checked(each, subject)

@@ -28,6 +28,7 @@ export function importCommand(): Command {
     .option('--finish', 'once the clients have stopped, copy the rest, write it to the cluster and verify it')
     .option('--topic <name>', 'only this topic with its groups; * stands for any text (repeatable)', listArgument)
     .option('--group <name>', 'only this group with the topics that it reads (repeatable)', listArgument)
+    .option('--exclude <name>', 'omit this topic; * stands for any text (repeatable)', listArgument)
     .option(
       '--stage <location>',
       "a directory or URL for the copy; with the cluster's bucket, the cutover is quick",

@@ -1,8 +1,9 @@
 /** The part of `stratalog import` that copies Kafka's schema registry. */
 import type { Client } from '@stratalog/client'
-import { connectSchemaRegistry } from '@stratalog/registry/client'
+import { connectWithTls } from '@stratalog/registry/client'
 import { usageError } from '../../diagnostics/command-error.ts'
-import type { Properties } from '../../kafka-import/client-properties.ts'
+import { registryAccessOf } from '../../kafka-import/client-properties.ts'
+import type { Properties } from '../../kafka-import/properties-file.ts'
 import { importRegistry, throwIfConflicting } from '../schema/import/run-import.ts'
 
 export interface RegistryOutcome {
@@ -23,14 +24,12 @@ export function schemaImportOf(
   client: Client,
   signal: AbortSignal,
 ): SchemaImport {
-  const url = options.fromRegistry ?? properties.get('schema.registry.url')?.split(',')[0]
+  const url = options.fromRegistry ?? properties.get('schema.registry.url')
   if (url === undefined || !options.schemas) return async () => null
   if (!/^https?:\/\//.test(url))
     throw usageError('the URL of the schema registry has no scheme', 'give --from-registry http://HOST:PORT')
-  const userInfo = properties.get('basic.auth.user.info') ?? properties.get('schema.registry.basic.auth.user.info')
-  const [, user, password] = /^([^:]*):(.*)$/.exec(userInfo ?? '') ?? []
-  const auth = user === undefined || url.includes('@') ? {} : { auth: { user, password: password! } }
-  const source = connectSchemaRegistry({ url, ...auth }, options.timeout)
+  const access = registryAccessOf(properties, url)
+  const source = connectWithTls(access.options, access.tls, options.timeout)
   return async (isDryRun) => {
     const result = await importRegistry(source, client.schemas, client, isDryRun, signal)
     if (!isDryRun) throwIfConflicting(result)

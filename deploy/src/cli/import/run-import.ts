@@ -9,21 +9,24 @@ import { summarizeProblems } from '../../backup/backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
-import { readProperties, securityOf } from '../../kafka-import/client-properties.ts'
+import { securityOf } from '../../kafka-import/client-properties.ts'
 import { TopicCopier } from '../../kafka-import/copy-topics.ts'
 import { cutOver, type ImportPlan } from '../../kafka-import/cutover.ts'
 import {
+  estimateBytes,
   findActivity,
   findDifferences,
   findObstacles,
   findOmissions,
   findSchemaUse,
+  isTiered,
   listed,
   readBounds,
 } from '../../kafka-import/import-checks.ts'
 import { type ImportContext, planTargets, selectSource, type TargetTopic } from '../../kafka-import/import-plan.ts'
 import { KafkaCluster } from '../../kafka-import/kafka-cluster.ts'
 import { KafkaError } from '../../kafka-import/kafka-error.ts'
+import { readProperties } from '../../kafka-import/properties-file.ts'
 import { readAccess, readSizes } from '../../kafka-import/source-state.ts'
 import { Stage } from '../../kafka-import/stage.ts'
 import { accessOfService } from '../../kafka-import/write-state.ts'
@@ -43,6 +46,8 @@ interface TopicRow {
   readonly offsetCount: number
   /** Null if Kafka does not tell. */
   readonly bytes: number | null
+  /** Whether `bytes` is extrapolated from samples. */
+  readonly isEstimated: boolean
   readonly stagedBytes: number
   readonly cutover: 'copy' | 'attach' | 'done'
 }
@@ -51,7 +56,9 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   leftColumn('TOPIC', ({ topic }) => topic),
   rightColumn('PARTITIONS', ({ partitionCount }) => formatCount(partitionCount)),
   rightColumn('OFFSETS', ({ offsetCount }) => formatCount(offsetCount)),
-  rightColumn('SIZE', ({ bytes }) => (bytes === null ? '?' : formatBytes(bytes))),
+  rightColumn('SIZE', ({ bytes, isEstimated }) =>
+    bytes === null ? '?' : `${isEstimated ? '~' : ''}${formatBytes(bytes)}`,
+  ),
   rightColumn('STAGED', ({ stagedBytes }) => formatBytes(stagedBytes)),
   leftColumn('CUTOVER', ({ cutover }) => cutover),
 ]
@@ -68,6 +75,7 @@ export interface KafkaImportOptions extends ClusterOptions {
   readonly finish?: true
   readonly topic?: readonly string[]
   readonly group?: readonly string[]
+  readonly exclude?: readonly string[]
   readonly stage: string
   readonly replicationFactor?: number
   readonly parallel: number
@@ -100,9 +108,9 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
         throw usageError('--from names the target itself', 'name the target with --bootstrap')
       const bucketUrl = await bucketUrlOf(client, brokerId)
       await using stage = new Stage(location, kafka.clusterId, bucketUrl !== '' && isSamePlace(location, bucketUrl))
-      const { topic: topics = [], group: groups = [], replicationFactor = null } = options
+      const { topic: topics = [], group: groups = [], exclude: excludedTopics = [], replicationFactor = null } = options
       const target = { clusterId, foundingId, brokerCount: brokers.filter(({ standby }) => !standby).length }
-      const context = { kafka, client, stage, target, selection: { topics, groups, replicationFactor } }
+      const context = { kafka, client, stage, target, selection: { topics, groups, excludedTopics, replicationFactor } }
       await run(context, options, { progress, bucketUrl, schemas: schemaImportOf(options, properties, client, signal) })
     })
   } catch (error) {
@@ -195,6 +203,7 @@ async function checkPlan(
     ...(options.allowIncomplete ? [] : omissions),
   ]
   const differences = [
+    ...listed('these topics are not copied:', plan.skippedTopics),
     ...findDifferences(plan.topics, plan.groups),
     ...listed('these schemas are copied in part:', registry?.omissions ?? []),
     ...(options.allowIncomplete ? omissions : []),
@@ -214,7 +223,7 @@ async function checkPlan(
 
 async function planImport(context: ImportContext): Promise<ImportPlan> {
   const { kafka, selection } = context
-  const { topics: sources, groups } = await selectSource(context)
+  const { topics: sources, groups, skippedTopics } = await selectSource(context)
   const [bounds, boundsMs] = [await readBounds(context, sources), performance.now()]
   const [topics, all] = [await planTargets(context, sources), await readAccess(kafka)]
   const isAll = selection.topics.length + selection.groups.length === 0
@@ -225,7 +234,7 @@ async function planImport(context: ImportContext): Promise<ImportPlan> {
         [...bounds.keys()],
         groups.map(({ groupId }) => groupId),
       )
-  return { topics, groups, access, bounds, boundsMs }
+  return { topics, groups, skippedTopics, access, bounds, boundsMs }
 }
 
 interface FollowParts {
@@ -316,19 +325,23 @@ async function printDryRun(
 ): Promise<void> {
   const { kafka, stage } = context
   const sizes = await readSizes(kafka)
-  const rowOf = async ({ source, isImported, isAttached, existing }: TargetTopic): Promise<TopicRow> => {
+  const rowOf = async (topic: TargetTopic): Promise<TopicRow> => {
+    const { source, isImported, isAttached, existing } = topic
     const bounds = plan.bounds.get(source.name)!
     let stagedBytes = 0
     for (const partition of bounds.keys()) stagedBytes += (await stage.manifestOf(source, partition))?.bytes ?? 0
     const offsetCount = bounds.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0)
     const cutover = isImported ? 'done' : isAttached && existing === null ? 'attach' : 'copy'
-    const bytes = sizes.get(source.name) ?? null
-    return { topic: source.name, partitionCount: bounds.length, offsetCount, bytes, stagedBytes, cutover }
+    const isEstimated = isTiered(topic)
+    const bytes = isEstimated ? await estimateBytes(context, topic, bounds) : (sizes.get(source.name) ?? null)
+    return { topic: source.name, partitionCount: bounds.length, offsetCount, bytes, isEstimated, stagedBytes, cutover }
   }
   const topics = await mapConcurrently(plan.topics, REQUESTS_IN_FLIGHT_MAX, rowOf)
   const cutoverBytes = topics.reduce((sum, { cutover, bytes }) => sum + (cutover === 'copy' ? (bytes ?? 0) : 0), 0)
   const activity = findActivity(plan.bounds, await readBounds(context, plan.topics), plan.groups)
-  const unknown = topics.some(({ bytes, cutover }) => bytes === null && cutover === 'copy') ? 'at least ' : ''
+  const copied = topics.filter(({ cutover }) => cutover === 'copy')
+  const about = copied.some(({ isEstimated }) => isEstimated) ? 'about ' : ''
+  const unknown = copied.some(({ bytes }) => bytes === null) ? 'at least ' : about
   const advice =
     bucketUrl === '' || stage.isTargetBucket ? '' : `; with --stage ${bucketUrl}, it writes only the compacted topics`
   const text = (): string =>
@@ -372,10 +385,11 @@ async function printImported(
   printDocument(result, () => summary + section('What differs', differences) + section('Left to do', leftToDo), output)
 }
 
-function countsOf({ groups, access }: ImportPlan, registry: RegistryOutcome | null) {
+function countsOf({ groups, skippedTopics, access }: ImportPlan, registry: RegistryOutcome | null) {
   const groupIds = groups.flatMap(({ groupId, offsets }) => (offsets.length > 0 ? groupId : []))
   return {
     groups: groupIds,
+    skippedTopics,
     aclCount: access.acls.length,
     quotaCount: access.quotas.length,
     schemaChangeCount: registry?.changeCount ?? null,

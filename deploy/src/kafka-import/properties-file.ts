@@ -1,0 +1,64 @@
+/** Reads a `client.properties` file of Kafka's tools or of librdkafka. */
+import { isUtf8 } from 'node:buffer'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileError, usageError } from '../diagnostics/command-error.ts'
+
+export type Properties = ReadonlyMap<string, string>
+
+type Provider = (path: string, key: string) => string | undefined
+
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f: '\f' }
+/** Only librdkafka has these, and its files have no escapes. */
+const VERBATIM_KEY = /^(sasl\.(username|password)|ssl\.(ca|certificate|key|crl)\.location)$/
+/** Kafka's config providers, by the usual name. Source: KIP-421. */
+const PROVIDERS: ReadonlyMap<string, Provider> = new Map<string, Provider>([
+  ['file', (path, key) => parse(path).get(key)],
+  ['directory', (path, key) => readFile(join(path, key)).toString()],
+  ['env', (_, key) => process.env[key]],
+])
+const PROVIDER_CLASS = /\.(File|Directory|Env)(?:Var)?ConfigProvider$/
+
+/** Replaces placeholders such as `${file:PATH:KEY}` and `${env:NAME}`. Errors: USAGE; those of a file. */
+export function readProperties(path: string): Properties {
+  const properties = parse(path)
+  const resolve = (key: string, value: string): string =>
+    value.replace(/\$\{([^}:]*):(?:([^}]*):)?([^}:]*)\}/g, (text, name: string, location = '', variable: string) => {
+      const type = properties.get(`config.providers.${name}.class`)
+      if (type === undefined && !PROVIDERS.has(name)) return text
+      const provider = PROVIDERS.get(type === undefined ? name : (PROVIDER_CLASS.exec(type)?.[1]?.toLowerCase() ?? ''))
+      if (provider === undefined)
+        throw usageError(`${key} needs the config provider ${type}`, 'use a file, a directory or a variable instead')
+      const found = provider(location, variable)
+      if (found !== undefined) return found
+      throw usageError(`the config provider ${name} has no ${variable}, which ${key} needs`, 'set it')
+    })
+  return new Map([...properties].map(([key, value]) => [key, resolve(key, value)]))
+}
+
+function parse(path: string): Properties {
+  const properties = new Map<string, string>()
+  const bytes = readFile(path)
+  // Kafka's tools read ISO 8859-1, and librdkafka's read UTF-8.
+  const text = isUtf8(bytes) ? new TextDecoder().decode(bytes) : bytes.toString('latin1')
+  // A backslash at the end of a line continues it, except in a comment.
+  for (const [, key, value] of text.matchAll(/^[ \t]*([^\s#!=:]+)[ \t]*[=:]?[ \t]*((?:\\\r?\n|\\.|[^\\\r\n])*)/gm))
+    properties.set(key!, (VERBATIM_KEY.test(key!) ? value! : unescaped(value!)).trim())
+  return properties
+}
+
+function unescaped(value: string): string {
+  return value.replace(/\\(u[\da-fA-F]{4}|\r?\n[ \t]*|.)/g, (_, code: string) => {
+    if (code.includes('\n')) return ''
+    return code.length === 5 ? String.fromCharCode(Number.parseInt(code.slice(1), 16)) : (ESCAPES[code] ?? code)
+  })
+}
+
+/** Errors: those of a file. */
+export function readFile(path: string): Buffer {
+  try {
+    return readFileSync(path)
+  } catch (cause) {
+    throw fileError(path, cause)
+  }
+}
