@@ -2,7 +2,7 @@
 import type { ObjectStore, RequestOptions } from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/proto'
 
-/** The other catalog keeps its own metadata files here. */
+/** Also has the metadata file with which the table was registered. */
 export const CATALOG_DIRECTORY = 'catalog'
 const KEY = `${CATALOG_DIRECTORY}/mirrored-version.text`
 

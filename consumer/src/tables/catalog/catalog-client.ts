@@ -42,25 +42,35 @@ export class CatalogClient {
     return status === NOT_FOUND ? null : parseMetadata(JSON.stringify(body['metadata'] ?? null), url)
   }
 
-  /** Creates the namespace if necessary. Returns false if the table exists. */
-  async register({ namespace, name }: TableName, metadataLocation: string, signal: AbortSignal): Promise<boolean> {
+  /** Creates the namespace if necessary. Returns the error of a conflict, as when the table exists. */
+  async register(
+    { namespace, name }: TableName,
+    metadataLocation: string,
+    signal: AbortSignal,
+  ): Promise<StratalogError | null> {
     const base = await this.#baseUrl(signal)
     for (let length = 1; length <= namespace.length; length++) {
       const levels = namespace.slice(0, length)
       const { status } = await this.#call(base + this.#namespacePath(levels), null, signal, NOT_FOUND)
-      if (status === NOT_FOUND) await this.#call(`${base}/namespaces`, { namespace: levels }, signal, CONFLICT)
+      const conflict = status === NOT_FOUND && (await this.#change(`${base}/namespaces`, { namespace: levels }, signal))
+      if (conflict) return conflict
     }
     const request = { name, 'metadata-location': metadataLocation }
-    return (
-      (await this.#call(`${base}${this.#namespacePath(namespace)}/register`, request, signal, CONFLICT)).status !==
-      CONFLICT
-    )
+    return await this.#change(`${base}${this.#namespacePath(namespace)}/register`, request, signal)
   }
 
-  /** Returns false if a requirement has failed. */
-  async update(table: TableName, commit: CatalogCommit, signal: AbortSignal): Promise<boolean> {
-    const request = { identifier: table, ...commit }
-    return (await this.#call(await this.#tableUrl(table, signal), request, signal, CONFLICT)).status !== CONFLICT
+  /** Returns the error of a conflict, as when a requirement has failed. */
+  async update(
+    table: TableName,
+    { requirements, updates }: CatalogCommit,
+    signal: AbortSignal,
+  ): Promise<StratalogError | null> {
+    return await this.#change(await this.#tableUrl(table, signal), { identifier: table, requirements, updates }, signal)
+  }
+
+  async #change(url: string, body: object, signal: AbortSignal): Promise<StratalogError | null> {
+    const response = await this.#call(url, body, signal, CONFLICT)
+    return response.status === CONFLICT ? errorOf(url, response) : null
   }
 
   async #tableUrl({ namespace, name }: TableName, signal: AbortSignal): Promise<string> {
@@ -143,8 +153,7 @@ function errorOf(url: string, { status, body }: CatalogResponse): StratalogError
   const { error, error_description: description } = body
   const detail = isJsonObject(error) ? error['message'] : (description ?? error)
   const message = `the catalog returned status ${status} for ${url}${detail ? `: ${shortText(String(detail), 500)}` : ''}`
-  return new StratalogError(
-    status >= 500 || status === 429 ? 'CATALOG_UNAVAILABLE' : 'CATALOG_REQUEST_REJECTED',
-    message,
-  )
+  const hint = "Set the catalog's scope, which for Polaris is PRINCIPAL_ROLE:ALL."
+  const code = status >= 500 || status === 429 ? 'CATALOG_UNAVAILABLE' : 'CATALOG_REQUEST_REJECTED'
+  return new StratalogError(code, message, error === 'invalid_scope' ? { hint } : {})
 }

@@ -56,18 +56,19 @@ export class CatalogMirror {
     }
     const levels = setting.split('.').map((level) => level.replaceAll('{topic}', topic))
     const name = { namespace: levels.slice(0, -1), name: levels.at(-1)! }
-    for (let count = 0; count < ATTEMPT_COUNT_MAX; count++) {
-      const version = await this.#attempt(client, name)
-      if (version === null) continue
-      await writeMirroredVersion(table.store, setting, version)
-      this.#mirrored = { setting, version }
-      return
+    for (let count = 1; ; count++) {
+      const outcome = await this.#attempt(client, name)
+      if (typeof outcome === 'number') {
+        await writeMirroredVersion(table.store, setting, outcome)
+        this.#mirrored = { setting, version: outcome }
+        return
+      }
+      if (count === ATTEMPT_COUNT_MAX) throw outcome
     }
-    throw new StratalogError('CATALOG_UNAVAILABLE', `the catalog keeps reporting conflicts for ${levels.join('.')}`)
   }
 
-  /** Returns the version that the catalog now has; null if another writer came first. */
-  async #attempt(client: NonNullable<CatalogMirrorParts['client']>, name: TableName): Promise<number | null> {
+  /** Returns the version that the catalog now has, or the reason for another attempt. */
+  async #attempt(client: NonNullable<CatalogMirrorParts['client']>, name: TableName): Promise<number | StratalogError> {
     const { table, signal } = this.#parts
     // In this order, the head is never older than what the catalog has.
     const listed = await client.load(name, signal)
@@ -78,16 +79,18 @@ export class CatalogMirror {
       // The catalog gets a copy, because the table keeps only its latest metadata files.
       const key = `${CATALOG_DIRECTORY}/00000-${metadata['table-uuid']}.metadata.json`
       await table.store.put(key, Buffer.from(JSON.stringify(registeredMetadata(metadata))))
-      return (await client.register(name, `${table.url}/${key}`, signal)) ? version : null
+      return (await client.register(name, `${table.url}/${key}`, signal)) ?? version
     }
     const conflict = catalogConflict(listed, metadata)
     if (conflict !== null) {
       const message = `the catalog's table ${[...name.namespace, name.name].join('.')} ${conflict}`
       const hint =
-        'Drop it from the catalog without PURGE, or choose another table.catalog. The writer then registers the table.'
+        'Drop it from the catalog with purgeRequested=false, or choose another table.catalog. The writer then registers the table.'
       throw new StratalogError('TABLE_MISMATCH', message, { hint })
     }
     const commit = catalogCommit(listed, metadata)
-    return commit === null || (await client.update(name, commit, signal)) ? version : null
+    const error = commit && (await client.update(name, commit, signal))
+    if (error !== null || !commit?.isPartial) return error ?? version
+    return new StratalogError('CATALOG_UNAVAILABLE', 'snapshots expire faster than the catalog takes commits')
   }
 }

@@ -17,6 +17,9 @@ const catalog = {
   table: null as Record<string, unknown> | null,
   token: 'first',
   isDown: false,
+  conflict: '',
+  /** Like Nessie. */
+  keepsOneSnapshot: false,
   requests: [] as string[],
 }
 
@@ -29,13 +32,18 @@ async function respond(path: string, authorization: string | undefined, body: st
   if (body === '')
     return !path.includes('/tables/') || catalog.table !== null ? [200, { metadata: catalog.table }] : [404, {}]
   const request: Json = JSON.parse(body)
+  if (catalog.conflict !== '') return [409, { error: { message: catalog.conflict } }]
+  if (catalog.keepsOneSnapshot && body.includes('remove-snapshots')) return [500, {}]
   catalog.requests.push(path)
   catalog.table ??= JSON.parse(await readFile(String(request['metadata-location']).replace('file://', ''), 'utf8'))
-  for (const { action, snapshot, updates } of (request['updates'] ?? []) as Json[]) {
+  for (const { action, snapshot, updates, 'snapshot-ids': ids } of (request['updates'] ?? []) as Json[]) {
     if (action === 'set-properties') Object.assign(catalog.table!['properties']!, updates)
+    const known = catalog.table!['snapshots'] as Json[]
+    if (action === 'remove-snapshots')
+      catalog.table!['snapshots'] = known.filter((each) => each['snapshot-id'] !== ids![0])
     if (action !== 'add-snapshot') continue
     const { 'snapshot-id': id, 'sequence-number': number } = snapshot! as Json
-    const snapshots = [...(catalog.table!['snapshots'] as []), snapshot]
+    const snapshots = [...(catalog.keepsOneSnapshot ? [] : known), snapshot]
     Object.assign(catalog.table!, { snapshots, 'current-snapshot-id': id, 'last-sequence-number': number })
   }
   return [200, {}]
@@ -65,7 +73,12 @@ function hasLag(count: number): Promise<void> {
 
 test('a table is registered once and then updated, until another engine changes it', async () => {
   await fixture.createTopic('orders', { 'table.catalog': 'eu.shop.{topic}' })
+  catalog.conflict = 'this property is not supported'
+  await assert.rejects(write(0), { code: 'CATALOG_REQUEST_REJECTED', message: /409.*this property is not supported/ })
+  catalog.conflict = ''
   await write(1)
+  // Lakekeeper refuses such properties.
+  assert.doesNotMatch(JSON.stringify(catalog.table!['properties']), /write\.\w+\.path/)
   catalog.token = 'second'
   await write(2)
   assert.deepEqual(catalog.requests, [
@@ -81,6 +94,19 @@ test('a table is registered once and then updated, until another engine changes 
   catalog.isDown = false
   await write(5)
   await hasLag(0)
+  for (const keepsOneSnapshot of [false, true]) {
+    // The table no longer has the catalog's only snapshot.
+    const table = catalog.table as Json
+    const state = table['properties']!['stratalog.mirrored'] as string
+    Object.assign(table['properties']!, { 'stratalog.mirrored': state.replace(/\d+/, '7') })
+    const snapshots = [{ ...(table['snapshots']! as Json[]).at(-1), 'snapshot-id': 7 }]
+    Object.assign(catalog, { keepsOneSnapshot, table: { ...table, 'current-snapshot-id': 7, snapshots } })
+    await write(6)
+    assert.deepEqual(
+      (catalog.table!['snapshots'] as Json[]).map((each) => each['snapshot-id']),
+      [catalog.table!['current-snapshot-id']],
+    )
+  }
   catalog.table!['last-sequence-number'] = 99
   await assert.rejects(write(6), { code: 'TABLE_MISMATCH', message: /changed by another engine/ })
 })

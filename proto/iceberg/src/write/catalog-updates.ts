@@ -13,16 +13,19 @@ import {
   type TableMetadata,
   typeText,
 } from '../metadata.ts'
-import { CATALOG_DIRECTORY } from '../mirrored-version.ts'
 
-/** The body of the catalog's `updateTable`. */
+/** What the catalog's `updateTable` receives. */
 export interface CatalogCommit {
   readonly requirements: readonly object[]
   readonly updates: readonly object[]
+  /** Whether it leaves an expired snapshot, which another commit must remove unless the catalog drops it itself. */
+  readonly isPartial: boolean
 }
 
 /** Has the state that a writer has given the catalog's table. Any other state is the result of a foreign commit. */
 const STATE_PROPERTY = 'stratalog.mirrored'
+/** Catalogs refuse a snapshot that is a minute older than their last commit. */
+const SNAPSHOT_AGE_MS_MAX = 50_000
 const COPIED_PROPERTIES = ['stratalog.topic', 'stratalog.diverged']
 
 /** The metadata with which the table is registered. It lets the catalog delete only its own metadata files. */
@@ -31,7 +34,6 @@ export function registeredMetadata(table: TableMetadata): TableMetadata {
   const properties = {
     ...copiedProperties(table, stateOf(table)),
     'gc.enabled': 'false',
-    'write.metadata.path': `${table.location}/${CATALOG_DIRECTORY}`,
     'write.metadata.delete-after-commit.enabled': 'true',
     'write.metadata.previous-versions-max': '10',
   }
@@ -64,11 +66,18 @@ export function catalogCommit(catalog: TableMetadata, table: TableMetadata): Cat
     .sort((a, b) => a['sequence-number'] - b['sequence-number'])
     .map((snapshot): Snapshot => {
       const schema = table.schemas.find((each) => each['schema-id'] === snapshot['schema-id'])
-      return { ...snapshot, 'schema-id': schemaIdOf(schema ?? currentSchema(table)) }
+      const timestampMs = Math.max(snapshot['timestamp-ms'], catalog['last-updated-ms'] - SNAPSHOT_AGE_MS_MAX)
+      return { ...snapshot, 'timestamp-ms': timestampMs, 'schema-id': schemaIdOf(schema ?? currentSchema(table)) }
     })
   const schemaId = schemaIdOf(currentSchema(table))
   if (schemaId !== catalog['current-schema-id']) updates.push({ action: 'set-current-schema', 'schema-id': schemaId })
-  updates.push(...specUpdates(catalog, table), ...snapshotUpdates(catalog, table, snapshots))
+  const keptIds = new Set(table.snapshots.map(snapshotIdText))
+  const expired = catalog.snapshots.filter((snapshot) => !keptIds.has(snapshotIdText(snapshot)))
+  // Nessie lists only its current snapshot, drops that when it gets another, and refuses to remove any.
+  const removed = expired.filter(
+    (each) => snapshots.length === 0 || !isSameId(each['snapshot-id'], currentIdOf(catalog)),
+  )
+  updates.push(...specUpdates(catalog, table), ...snapshotUpdates(catalog, table, snapshots, removed))
   const properties = copiedProperties(table, stateOf({ ...table, 'current-schema-id': schemaId }))
   if (Object.entries(properties).some(([name, value]) => catalog.properties[name] !== value))
     updates.push({ action: 'set-properties', updates: properties })
@@ -78,7 +87,7 @@ export function catalogCommit(catalog: TableMetadata, table: TableMetadata): Cat
     { type: 'assert-current-schema-id', 'current-schema-id': catalog['current-schema-id'] },
     { type: 'assert-default-spec-id', 'default-spec-id': catalog['default-spec-id'] },
   ]
-  return updates.length === 0 ? null : { requirements, updates }
+  return updates.length === 0 ? null : { requirements, updates, isPartial: removed.length < expired.length }
 }
 
 function specUpdates(catalog: TableMetadata, table: TableMetadata): object[] {
@@ -91,9 +100,12 @@ function specUpdates(catalog: TableMetadata, table: TableMetadata): object[] {
   ]
 }
 
-function snapshotUpdates(catalog: TableMetadata, table: TableMetadata, added: readonly Snapshot[]): object[] {
-  const keptIds = new Set(table.snapshots.map(snapshotIdText))
-  const expired = catalog.snapshots.filter((snapshot) => !keptIds.has(snapshotIdText(snapshot)))
+function snapshotUpdates(
+  catalog: TableMetadata,
+  table: TableMetadata,
+  added: readonly Snapshot[],
+  removed: readonly Snapshot[],
+): object[] {
   const moveMain = (id: unknown): object => ({
     action: 'set-snapshot-ref',
     'ref-name': 'main',
@@ -101,12 +113,16 @@ function snapshotUpdates(catalog: TableMetadata, table: TableMetadata, added: re
     'snapshot-id': id,
   })
   const currentId = currentIdOf(table)
-  const isMoved = currentId !== null && JSON.stringify(currentId) !== JSON.stringify(currentIdOf(catalog))
+  const isMoved = currentId !== null && !isSameId(currentId, currentIdOf(catalog))
   return [
     ...added.map((snapshot) => ({ action: 'add-snapshot', snapshot })),
     ...(isMoved ? [moveMain(currentId)] : []),
-    ...expired.map((snapshot) => ({ action: 'remove-snapshots', 'snapshot-ids': [snapshot['snapshot-id']] })),
+    ...removed.map((snapshot) => ({ action: 'remove-snapshots', 'snapshot-ids': [snapshot['snapshot-id']] })),
   ]
+}
+
+function isSameId(left: unknown, right: unknown): boolean {
+  return JSON.stringify(left) === JSON.stringify(right)
 }
 
 function currentIdOf(metadata: TableMetadata): unknown {
