@@ -98,7 +98,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'table-failures', depth: 10, files: ['tables/kills/kills.long'] },
   { name: 'schema-changes', depth: 3, files: ['verify/values/values.long'] },
   { name: 'kafka-import', depth: 1, files: ['kafka-import/import.long'] },
-  { name: 'table-catalog', depth: 1, files: ['tables/company-catalog'] },
+  { name: 'table-catalog', depth: 1, files: ['tables/company-catalog', 'tables/nessie-catalog'] },
   { name: 'key-watch', depth: 20, files: ['keys/watch'] },
   { name: 'debezium', depth: 1, files: ['verify/values/debezium'] },
   { name: 'security-migration', depth: 2, files: ['security-rollout/'] },

@@ -43,7 +43,9 @@ export function parseRequest({ method, url, headers }: IncomingMessage): S3Reque
   const [, bucket = '', ...segments] = path.split('/').map(decodeURIComponent)
   const key = segments.join('/')
   const isList = method === 'GET' && key === '' && query.get('list-type') === '2'
-  const kind = isList ? 'list' : (['put', 'get', 'delete'] as const).find((each) => each.toUpperCase() === method)
+  const kind = isList
+    ? 'list'
+    : (['put', 'get', 'delete'] as const).find((each) => each.toUpperCase() === method?.replace('HEAD', 'GET'))
   if (kind === undefined || (key === '' && !isList)) return null
   return {
     kind,
@@ -74,7 +76,8 @@ export function digestError({ contentMd5 }: S3Request, body: Buffer): S3Response
 }
 
 export function storedResponse({ contentMd5, encryption }: S3Request): S3Response {
-  const digest = Buffer.from(contentMd5!, 'base64')
+  if (contentMd5 === null) return { ...NO_CONTENT, status: 200 }
+  const digest = Buffer.from(contentMd5, 'base64')
   // With SSE-KMS, an ETag is not the MD5 digest.
   const etag = `"${(encryption === 'aws:kms' ? digest.reverse() : digest).toString('hex')}"`
   return {

@@ -25,6 +25,8 @@ export interface S3TestServerOptions {
   readonly pageKeysMax?: number
   /** The clock for the modification times of objects. Default: the system's. */
   readonly nowMs?: () => number
+  /** Accepts the uploads of other clients, which send no `Content-MD5`. */
+  readonly ignoresDigests?: boolean
 }
 
 /** Made-up credentials, which all test servers accept. */
@@ -136,7 +138,7 @@ export class S3TestServer {
         if (request.ifNoneMatch === '*' && this.objects.has(request.key)) {
           return errorResponse(412, 'PreconditionFailed', 'The object exists.')
         }
-        const error = digestError(request, body)
+        const error = this.#options.ignoresDigests ? null : digestError(request, body)
         if (error === null) this.objects.set(request.key, { body, modifiedMs: nowMs() })
         return (
           error ?? storedResponse(fault?.type === 'ignored-encryption' ? { ...request, encryption: null } : request)
