@@ -39,6 +39,8 @@ export interface DescribedTopic {
 export function printTopicDescriptions(described: readonly DescribedTopic[], format: OutputFormat): void {
   const data = described.map(({ topic, configs, table }) => ({
     ...topicAsJson(topic),
+    // The brokers set this one, also in an upgrade, which must not look like a change of the user's settings.
+    configs: Object.fromEntries(Object.entries(topic.configs).filter(([key]) => key !== 'keys.moved')),
     effectiveConfigs: configs,
     ...(table && { table: tableAsJson(table) }),
   }))
