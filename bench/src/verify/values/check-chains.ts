@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { Random } from '@stratalog/broker/simulation'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { type Client, createClient } from '@stratalog/client'
+import { type Client, createClient, isStratalogError } from '@stratalog/client'
 import { clusterSource, replay, runTableWriter } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
@@ -72,10 +72,7 @@ export async function checkChains(
   await query(({ name }) => name, 'sql with a table and a tail')
   await runTableWriter(client, { once: true, parallelism: 1 })
   await query(({ name }) => name, 'sql with a current table')
-  for (const { name, tablePath } of topics) {
-    const sink = { kind: 'files', dir: `${tablePath}-export`, format: 'parquet' } as const
-    await replay({ source: clusterSource(client), plan: { topics: [name] }, sink, parallelism: 1 })
-  }
+  for (const topic of topics) await exportTopic(client, topic, [])
   await query(
     ({ tablePath }) => `read_parquet('${tablePath}-export/*/*/*.parquet', hive_partitioning = false)`,
     'an export',
@@ -85,6 +82,20 @@ export async function checkChains(
       const rows = await read(topic, client)
       if (rows !== null) checkRows(topic, rows, view, name)
     }
+  }
+}
+
+/** @param textFields those that the export has refused, because only some of their values are numbers. */
+async function exportTopic(client: Client, topic: ChainTopic, textFields: readonly string[]): Promise<void> {
+  const fields = ['*', ...textFields].map((name) => ({ name, type: name === '*' ? 'auto' : 'string' }) as const)
+  const declared = textFields.length > 0 && { fields }
+  const sink = { kind: 'files', dir: `${topic.tablePath}-export`, format: 'parquet', ...declared } as const
+  try {
+    await replay({ source: clusterSource(client), plan: { topics: [topic.name] }, sink, parallelism: 1 })
+  } catch (error) {
+    const field = isStratalogError(error, 'INVALID_CONFIG') ? error.metadata['field'] : undefined
+    if (field === undefined || textFields.includes(field) || topic.chain.format !== 'PLAIN') throw error
+    await exportTopic(client, topic, [...textFields, field])
   }
 }
 
