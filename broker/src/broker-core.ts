@@ -132,6 +132,7 @@ export class BrokerCore {
     options.dynamicSettings?.follow(() => this.image)
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClientServices()
+    options.dynamicSettings?.onChange(() => this.clients.login.reauthorizer.recheck())
     this.groups = this.clients.groups
   }
 

@@ -11,11 +11,17 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map(
     sec: SECOND_MS,
     m: MINUTE_MS,
     min: MINUTE_MS,
+    minute: MINUTE_MS,
+    minutes: MINUTE_MS,
     h: HOUR_MS,
+    hour: HOUR_MS,
+    hours: HOUR_MS,
     d: DAY_MS,
     day: DAY_MS,
     days: DAY_MS,
     w: 7 * DAY_MS,
+    week: 7 * DAY_MS,
+    weeks: 7 * DAY_MS,
   }),
 )
 const DURATION = /^(?:\d+(?:\.\d+)?\s*[a-z]+\s*)+$/

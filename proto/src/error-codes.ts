@@ -147,7 +147,7 @@ export const ERRORS = {
     whatToDo: 'Clients retry at the controller named in the metadata.' },
   INVALID_REQUEST: { code: 42, scope: 'any', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
     text: 'The request is invalid: a field is missing, out of range, or contradicts another.',
-    whatToDo: 'The message names the field, the value and the limit.' },
+    whatToDo: 'Correct that value.' },
   OUT_OF_ORDER_SEQUENCE_NUMBER: { code: 45, scope: 'partition', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: "The sequence number of an idempotent producer's batch does not follow that of its last batch in the partition.",
     whatToDo:

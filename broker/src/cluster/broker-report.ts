@@ -244,12 +244,14 @@ function statusOf(
 ): ReplicaStatus {
   const { brokerId, generation } = replicaOfNode(nodeId)
   const isLeader = brokerId === leader.brokerId
+  // A new leader learns a follower's offset only from its response.
+  const logEndOffset = isLeader ? leader.logEndOffset : matchOffset === 0 && !isLive ? null : matchOffset
   return {
     brokerId,
     generation,
     role: isLeader ? 'leader' : role,
-    logEndOffset: isLeader ? leader.logEndOffset : matchOffset,
-    lagOffsets: isLeader ? 0 : Math.max(0, leader.logEndOffset - matchOffset),
+    logEndOffset,
+    lagOffsets: logEndOffset === null ? null : Math.max(0, leader.logEndOffset - logEndOffset),
     isLive: isLeader || isLive,
     isCaughtUp: isLeader || isCaughtUp,
   }

@@ -90,7 +90,9 @@ export class LogPositions {
       const next = offset === null ? null : Math.max(offset, logStartOffset)
       // If the reader has missed no record, the result reports a log start that is not beyond the reader's offset.
       const hasMissedNoRecords = offset !== null && replica.resumeOffset(offset) >= logStartOffset
+      const open = replica.transactions.observeOldest()
       return {
+        ...(open && { hold: { transaction: `${open.producerId}:${open.producerEpoch}`, ageMs: open.ageMs } }),
         logStartOffset: hasMissedNoRecords ? Math.min(offset, logStartOffset) : logStartOffset,
         visibleEnd,
         highWatermark,

@@ -57,6 +57,8 @@ export interface PositionQuery extends TopicIdPartition {
 
 /** The leader's response to a {@link PositionQuery}. */
 export interface LogPosition {
+  /** The open transaction that hides the records from `visibleEnd` on, as `PRODUCER:EPOCH`. */
+  readonly hold?: { readonly transaction: string; readonly ageMs: number } | undefined
   /**
    * The first readable offset. If the query's offset is lower, but only control batches lay between the two, this is
    * the query's offset instead.
@@ -169,6 +171,7 @@ export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (
           highWatermark: count,
           recordTimestampMs: number.nullable(),
           offsetForTimestamp: count.nullable(),
+          hold: v.object({ transaction: v.string(), ageMs: number }).optional(),
         })
         .nullable(),
     ),

@@ -34,6 +34,7 @@ export interface RefreshableSettings {
   follow(stored: () => ClusterSettings): void
   /** Checks for changed settings and notifies listeners. */
   refresh(): void
+  onChange(listener: () => void): void
 }
 
 export class DynamicSettings implements RefreshableSettings {

@@ -50,6 +50,7 @@ export function isTransactionalEntry({ data }: Entry<Buffer>): boolean {
 export class TransactionPath {
   readonly #parts: ReplicaParts
   readonly #advanceListeners: Listeners
+  #observed: { readonly firstOffset: number; readonly atMs: number } | null = null
 
   constructor(parts: ReplicaParts, changes: Listeners) {
     this.#parts = parts
@@ -59,6 +60,16 @@ export class TransactionPath {
   /** The transactions without a marker in this replica's log, oldest first. */
   get open(): Iterable<OpenTransaction> {
     return this.#parts.log.transactions.open
+  }
+
+  /** The transaction that holds back readers, and the time since the first call that found it; null if there is none. */
+  observeOldest(): (OpenTransaction & { readonly ageMs: number }) | null {
+    const [oldest] = this.open
+    if (oldest === undefined) return null
+    const nowMs = this.#parts.context.ticks.clock.monotonicMs()
+    if (this.#observed?.firstOffset !== oldest.firstOffset)
+      this.#observed = { firstOffset: oldest.firstOffset, atMs: nowMs }
+    return { ...oldest, ageMs: nowMs - this.#observed.atMs }
   }
 
   /**

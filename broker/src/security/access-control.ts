@@ -174,8 +174,8 @@ export class AccessControl {
     return { isAllowed, by: by === null ? 'default' : textOf(by), isEnforced: this.isEnforced }
   }
 
-  /** Whether the operation is allowed. A denial is not written to the audit log, so use this to filter lists. */
-  allows(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): boolean {
+  /** Whether the operation is allowed. A denial is not written to the audit log, so use this to filter lists. A null name stands for any. */
+  allows(caller: AccessCaller, operation: Operation, type: ResourceType, name: string | null): boolean {
     return !this.isEnforced || this.#decide(caller, { operation, type, name }).isAllowed
   }
 

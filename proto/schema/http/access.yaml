@@ -30,7 +30,15 @@ paths:
       operationId: setPassword
       summary: Sets or changes a user's password.
       x-permissions: alter on the cluster
-      parameters: [{ name: user, in: path, required: true, schema: { type: string } }, { $ref: dryRun }]
+      parameters:
+        - { name: user, in: path, required: true, schema: { type: string } }
+        - {
+            name: replace,
+            in: query,
+            description: If false an existing user is an error.,
+            schema: { type: boolean, default: true },
+          }
+        - { $ref: dryRun }
       requestBody: { $ref: PasswordRequest }
       description: |
         Requires TLS unless the request comes from the broker's own host. Only a password verifier is stored.
@@ -103,7 +111,7 @@ schemas:
       rights:
         {
           type: array,
-          items: { enum: [describe-cluster, alter-cluster, create-topics, alter-cluster-configs] },
+          items: { enum: [describe-cluster, alter-cluster, create-topics, alter-cluster-configs, change-schemas] },
           description: The user's cluster-wide permissions.,
         }
   LoginRequest:

@@ -186,3 +186,4 @@ schemas:
       offset: { type: integer }
       group: { type: string }
       memberId: { type: string }
+      transaction: { type: string, description: "As `PRODUCER:EPOCH`." }

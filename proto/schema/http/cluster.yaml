@@ -233,6 +233,8 @@ schemas:
         type: string
         description: "The machine: `broker.host`, or else the host of the peer address. Empty if unknown."
       state: { enum: [running, draining, decommissioning, unreachable] }
+      isDrained: { type: boolean, description: Also known while it is unreachable. }
+      isDecommissioning: { type: boolean, description: Also known while it is unreachable. }
       isController: { type: boolean }
       version: { type: [string, "null"] }
       startedAtMs: { type: [integer, "null"] }
@@ -299,7 +301,11 @@ schemas:
     properties:
       brokerId: { type: integer }
       generation: { type: integer, description: "How many earlier replicas on this broker were lost." }
-      role: { enum: [leader, voter, learner, missing] }
+      role:
+        {
+          enum: [leader, voter, learner, missing, unknown],
+          description: "`unknown` while the partition has no leader.",
+        }
       logEndOffset: { type: [integer, "null"] }
       lagOffsets: { type: [integer, "null"] }
       isLive: { type: boolean }

@@ -64,11 +64,16 @@ schemas:
       stall: { anyOf: [{ $ref: Stall }, { type: "null" }], description: "The longest stall, if the group is stuck." }
       emptySinceAtMs: { type: [integer, "null"] }
   Stall:
-    description: A record that a member has been processing for a long time.
+    description: A record that a group has not passed for a long time.
     type: object
-    required: [memberId, topic, partition, offset, sinceAtMs]
+    required: [cause, isStuck, memberId, topic, partition, offset, sinceAtMs]
     properties:
-      memberId: { type: string }
+      cause:
+        enum: [record, no-progress, transaction]
+        description: A member is processing it; nothing was committed for 10 minutes; or an open transaction hides it.
+      isStuck: { type: boolean, description: False for the first minute in which a member is processing it. }
+      transaction: { type: string, description: "As `PRODUCER:EPOCH`." }
+      memberId: { type: string, description: Empty unless a member is processing it. }
       topic: { type: string }
       partition: { type: integer }
       offset: { type: integer }
@@ -76,7 +81,20 @@ schemas:
   GroupDetails:
     type: object
     required:
-      [group, state, coordinatorId, groupEpoch, assignor, members, queues, workerCount, partitions, stalls, reasons]
+      [
+        group,
+        state,
+        coordinatorId,
+        groupEpoch,
+        assignor,
+        members,
+        queues,
+        workerCount,
+        partitions,
+        stalls,
+        reasons,
+        rights,
+      ]
     properties:
       group: { type: string }
       state: { enum: [empty, reconciling, stable] }
@@ -88,6 +106,7 @@ schemas:
       workerCount: { type: integer, description: "Connected workers of a queue group, which has no `members`." }
       partitions: { type: array, items: { $ref: GroupPartition } }
       stalls: { type: array, items: { $ref: Stall } }
+      rights: { type: array, items: { enum: [read, delete] }, description: The caller's permissions on the group. }
       reasons:
         { type: array, items: { type: string }, description: Why the group or a partition of it makes no progress. }
       settings:

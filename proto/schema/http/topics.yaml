@@ -252,6 +252,7 @@ schemas:
       cleanupPolicy:
         { type: string, description: "Empty without describe-configs on the topic, and then `retentionMs` is null." }
       groups: { type: array, items: { $ref: TopicGroup }, description: The groups that read the topic. }
+      isLeaderless: { type: boolean, description: Whether a partition lacks a leader. }
       hasProblem: { type: boolean, description: "Whether a partition lacks a leader, a replica or disk space." }
       isQueue: { type: boolean, description: Whether the topic is configured as a queue. Omitted in lists. }
       hasTable: { type: boolean, description: Whether the topic has a `table.location`. Omitted in lists. }

@@ -34,6 +34,7 @@ schemas:
     properties:
       producerId: { type: integer }
       producerEpoch: { type: integer }
+      transactionalId: { type: string, description: That of a Kafka producer. }
       state:
         enum: [open, committing]
         description: "`committing` means that it is committed, but some partitions or groups have yet to apply it."

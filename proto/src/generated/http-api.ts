@@ -196,6 +196,10 @@ export interface Broker {
   /** The machine: `broker.host`, or else the host of the peer address. Empty if unknown. */
   hostName?: string
   state: 'running' | 'draining' | 'decommissioning' | 'unreachable'
+  /** Also known while it is unreachable. */
+  isDrained?: boolean
+  /** Also known while it is unreachable. */
+  isDecommissioning?: boolean
   isController: boolean
   version: string | null
   startedAtMs: number | null
@@ -333,6 +337,8 @@ export interface Place {
   offset?: number
   group?: string
   memberId?: string
+  /** As `PRODUCER:EPOCH`. */
+  transaction?: string
 }
 export interface ChangeBrokerSettingsParameters {
   brokerId: number
@@ -786,8 +792,15 @@ export interface Group {
   stall: Stall | null
   emptySinceAtMs: number | null
 }
-/** A record that a member has been processing for a long time. */
+/** A record that a group has not passed for a long time. */
 export interface Stall {
+  /** A member is processing it; nothing was committed for 10 minutes; or an open transaction hides it. */
+  cause: 'record' | 'no-progress' | 'transaction'
+  /** False for the first minute in which a member is processing it. */
+  isStuck: boolean
+  /** As `PRODUCER:EPOCH`. */
+  transaction?: string
+  /** Empty unless a member is processing it. */
   memberId: string
   topic: string
   partition: number
@@ -807,6 +820,8 @@ export interface GroupDetails {
   workerCount: number
   partitions: GroupPartition[]
   stalls: Stall[]
+  /** The caller's permissions on the group. */
+  rights: ('read' | 'delete')[]
   /** Why the group or a partition of it makes no progress. */
   reasons: string[]
   /** The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group. */
@@ -1163,7 +1178,8 @@ export interface Replica {
   brokerId: number
   /** How many earlier replicas on this broker were lost. */
   generation: number
-  role: 'leader' | 'voter' | 'learner' | 'missing'
+  /** `unknown` while the partition has no leader. */
+  role: 'leader' | 'voter' | 'learner' | 'missing' | 'unknown'
   logEndOffset: number | null
   lagOffsets: number | null
   isLive: boolean
@@ -1634,10 +1650,12 @@ export interface Session {
   /** Whether ACLs apply to the user, so that lists omit what the user may not describe. False for a super user. */
   isRestricted: boolean
   /** The user's cluster-wide permissions. */
-  rights: ('describe-cluster' | 'alter-cluster' | 'create-topics' | 'alter-cluster-configs')[]
+  rights: ('describe-cluster' | 'alter-cluster' | 'create-topics' | 'alter-cluster-configs' | 'change-schemas')[]
 }
 export interface SetPasswordParameters {
   user: string
+  /** If false an existing user is an error. */
+  replace: boolean
   /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
@@ -1917,6 +1935,8 @@ export interface Topic {
   cleanupPolicy: string
   /** The groups that read the topic. */
   groups: TopicGroup[]
+  /** Whether a partition lacks a leader. */
+  isLeaderless?: boolean
   /** Whether a partition lacks a leader, a replica or disk space. */
   hasProblem: boolean
   /** Whether the topic is configured as a queue. Omitted in lists. */
@@ -1955,6 +1975,8 @@ export interface TopicList {
 export interface Transaction {
   producerId: number
   producerEpoch: number
+  /** That of a Kafka producer. */
+  transactionalId?: string
   /** `committing` means that it is committed, but some partitions or groups have yet to apply it. */
   state: 'open' | 'committing'
   /** Time since it began or was committed. */

@@ -148,15 +148,19 @@ export class Producer implements Timed {
 
   summaries(nowMs: number): readonly TransactionSummary[] {
     const { producerId, transaction, knownParticipants } = this
+    const name = this.value.registration && { transactionalId: this.value.registration.transactionalId }
     const summaries = this.unconfirmedCommits().map(
       ({ producerEpoch, decidedAtMs, participants }): TransactionSummary => {
         // `decidedAtMs` may lie in the future, if it was set by another broker whose clock was ahead.
         const ageMs = Math.max(0, nowMs - decidedAtMs)
-        return { transaction: { producerId, producerEpoch }, state: 'committing', ageMs, participants }
+        return { transaction: { producerId, producerEpoch }, ...name, state: 'committing', ageMs, participants }
       },
     )
     if (knownParticipants === null) return summaries
     const participants = [...knownParticipants.participants.values()]
-    return [...summaries, { transaction, state: 'open', ageMs: nowMs - knownParticipants.sinceMs, participants }]
+    return [
+      ...summaries,
+      { transaction, ...name, state: 'open', ageMs: nowMs - knownParticipants.sinceMs, participants },
+    ]
   }
 }

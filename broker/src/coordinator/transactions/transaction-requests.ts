@@ -138,6 +138,7 @@ export type Verdict =
 /** A transaction that may be blocking readers. */
 export interface TransactionSummary {
   readonly transaction: TransactionId
+  readonly transactionalId?: string | undefined
   readonly state: 'open' | 'committing'
   /** Time since an open transaction began, or since a committing one was decided. */
   readonly ageMs: number

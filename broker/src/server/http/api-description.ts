@@ -147,12 +147,20 @@ export class Operation {
   }
 
   #findViolation(value: unknown, schema: Schema): { readonly field: string; readonly text: string } | null {
-    // Report the last error, because it concerns the innermost value.
-    const violation = validate(value, schema, '2020-12', this.#schemas, true).errors.at(-1)
+    // Report the last error, because it concerns the innermost value. That a value might also be null helps nobody.
+    const { errors } = validate(value, schema, '2020-12', this.#schemas, true)
+    const violation = errors.findLast(({ error }) => !error.endsWith('Expected "null".')) ?? errors.at(-1)
     if (violation === undefined) return null
     const field = violation.instanceLocation.replace(/^#\/?/, '').replaceAll('/', '.')
     // The validator reports an unknown field with the keyword `false`.
-    return { field, text: violation.keyword === 'false' ? 'there is no such field' : violation.error }
+    if (violation.keyword === 'false') return { field, text: 'there is no such field' }
+    return {
+      field,
+      text: violation.error.replace(
+        /^Instance type "(\w+)" is invalid\. Expected (.*)\.$/,
+        'its type must be $2, not $1',
+      ),
+    }
   }
 
   #unknownParameter(name: string): StratalogError {

@@ -1,5 +1,7 @@
 /** Enforces the settings that restrict requests from web pages: `console.records`, `console.mode`, `http.origins`. */
+
 import { StratalogError } from '@stratalog/proto'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { Operation } from './api-description.ts'
 import { isFromBrowser, isOriginAllowed } from './browser-guard.ts'
 import type { HttpServerOptions } from './call-pipeline.ts'
@@ -18,6 +20,7 @@ const AREAS_WITHOUT_RECORDS = new Set([
   'cluster',
   'controls',
   'groups',
+  'schemas',
   'settings',
   'sites',
   'tables',
@@ -47,8 +50,13 @@ export function assertBrowserAllowed(
 ): void {
   if (!isFromBrowser(call.request)) return
   const hasRecords = !AREAS_WITHOUT_RECORDS.has(area) && !OPERATIONS_WITHOUT_RECORDS.has(id)
-  if (!settings['console.records'] && hasRecords) {
-    throw browserDeniedError('console.records is false: this broker shows no records to web pages')
+  if (hasRecords) {
+    const check = (): StratalogError | null =>
+      settings['console.records']
+        ? null
+        : browserDeniedError('console.records is false: this broker shows no records to web pages')
+    orThrow(check())
+    call.authorization?.require('console.records', check)
   }
   // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
   if (method === 'GET' && call.openWebSocket === null) return

@@ -15,6 +15,7 @@ import type { ServiceContext } from '../service-context.ts'
 import { CoordinatorSurvey, type CoordinatorTerm } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
+import { type JudgedStall, stallsOf, stallText } from './group-stalls.ts'
 import { type OffsetResult, offsetResult } from './group-topics.ts'
 import { DESCRIBE_GROUP, GROUP_OFFSETS, GROUP_PROGRESS, LIST_GROUPS } from './peer-requests.ts'
 
@@ -167,7 +168,19 @@ export class GroupLocator {
     const { coordinator, positions, queueGroups, clock } = this.#options
     const backlogs = await queueGroups().backlogsOf(groupId)
     if (backlogs.length > 0) return queueGroupDetails(groupId, backlogs, clock.nowMs())
-    return await describeGroup(groupId, coordinator, positions, clock)
+    const [details, all] = await Promise.all([
+      describeGroup(groupId, coordinator, positions, clock),
+      this.progress.localProgress(),
+    ])
+    const stalls = all.flatMap((each) => (each.groupId === groupId ? stallsOf(each, clock.nowMs()) : []))
+    // The description has the records that members report, and offsets that may be newer.
+    const isCurrent = ({ cause, topic, partition, offset }: JudgedStall): boolean =>
+      cause !== 'record' &&
+      details.partitions.some(
+        (each) => each.topic === topic && each.partition === partition && each.committedOffset === offset,
+      )
+    details.reasons.push(...stalls.filter(isCurrent).map((stall) => stallText(stall, clock.nowMs())))
+    return details
   }
 
   /** Creates the offsets topic. Concurrent callers share one request to the controller. */

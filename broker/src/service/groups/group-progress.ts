@@ -46,6 +46,8 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
    * progress. Null if there is no lag.
    */
   readonly stop: RecordLocation | null
+  /** Where the group has read up to an open transaction, longest first. */
+  readonly holds?: readonly (RecordLocation & { readonly transaction: string })[] | undefined
   /** The time since which the group has been empty; null if it has members or never had any. */
   readonly emptySinceMs: number | null
 }
@@ -168,6 +170,12 @@ export class GroupProgressReader {
     const withTopicName = <Location extends Pick<GroupOffset, 'topicId'>>({ topicId, ...fields }: Location) => {
       return { topic: nameOf(topicId), ...fields }
     }
+    const holds = offsets.flatMap(({ topicId, partition, offset }) => {
+      const end = ends.get(partitionKey({ topicId, partition }))
+      if (end?.hold === undefined || offset < end.visibleEnd) return []
+      const { transaction, ageMs } = end.hold
+      return { topic: nameOf(topicId), partition, offset, transaction, sinceAtMs: nowMs - ageMs }
+    })
     return {
       groupId,
       state,
@@ -178,6 +186,7 @@ export class GroupProgressReader {
       ),
       stalls: stalls.slice(0, STALLS_MAX).map(withTopicName),
       stop: this.#longestStalledOf(lagging, nameOf),
+      holds: holds.sort((a, b) => a.sinceAtMs - b.sinceAtMs).slice(0, STALLS_MAX),
       emptySinceMs,
     }
   }
@@ -241,6 +250,7 @@ export function withVisibleTopicsOnly(progress: GroupProgress, isVisible: (topic
     lagRecords: records.length === 0 ? null : records.reduce((a, b) => a + b),
     lagMs: times.length === 0 ? null : Math.max(...times),
     stalls: progress.stalls.filter(({ topic }) => isVisible(topic)),
+    holds: progress.holds?.filter(({ topic }) => isVisible(topic)),
     stop: progress.stop !== null && isVisible(progress.stop.topic) ? progress.stop : null,
   }
 }

@@ -31,6 +31,7 @@ const groupProgress: v.Type<GroupProgress> = v.object({
   stalls: list(v.object({ memberId: text, ...locationFields })),
   // The position at which the group has gone longest without progress; null if it has no lag.
   stop: v.object(locationFields).nullable(),
+  holds: list(v.object({ transaction: text, ...locationFields })).optional(),
   emptySinceMs: number.nullable(),
 })
 

@@ -1,30 +1,26 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
+
 import { formatCount, pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
-import { formatDuration, joinNames } from '../format-text.ts'
+import { joinNames } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
+import { stallsOf, stallText } from '../groups/group-stalls.ts'
 import type { Problem } from './problem.ts'
 
-/** The processing time after which a record counts as stuck. Consumers report slow records much earlier, after 5 s. */
-const STUCK_MS = 60_000
-/**
- * Kafka clients do not report slow records. A partition counts as stalled if it has lag and its committed offset has
- * not moved for this time.
- */
-const NO_PROGRESS_MS = 10 * 60_000
 /** How long a group may be empty before it is reported. Groups are briefly empty during a deployment. */
 const EMPTY_GRACE_MS = 60_000
 /** Maximum problems of one kind that are listed individually. A longer list is replaced by a single summary. */
 const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
+  const stuck = groups.flatMap((group) => stuckProblems(group, nowMs))
   return [
     ...summarizeIfMany(
-      groups.flatMap((group) => stuckRecordProblems(group, nowMs)),
+      stuck.filter(({ kind }) => kind === 'stuck-group'),
       'are stuck',
     ),
     ...summarizeIfMany(
-      groups.flatMap((group) => noProgressProblems(group, nowMs)),
+      stuck.filter(({ kind }) => kind === 'lagging-group'),
       'make no progress',
     ),
     ...summarizeIfMany(
@@ -34,50 +30,32 @@ export function groupProblems(groups: readonly GroupProgress[], nowMs: number): 
   ]
 }
 
-export function isStuck({ stalls }: GroupProgress, nowMs: number): boolean {
-  const [longest] = stalls
-  return longest !== undefined && nowMs - longest.sinceAtMs >= STUCK_MS
-}
-
-function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] {
-  const { groupId: group, stalls, lagRecords } = progress
-  const [longest] = stalls
-  if (longest === undefined || !isStuck(progress, nowMs)) return []
-  const { memberId, topic, partition, offset, sinceAtMs } = longest
-  const otherPartitionCount = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
-  const partitionName = `${topic}-${partition}`
-  const othersText = otherPartitionCount === 0 ? '' : ` and ${pluralize(otherPartitionCount, 'other partition')}`
-  const duration = formatDuration(nowMs - sinceAtMs)
+function stuckProblems(progress: GroupProgress, nowMs: number): Problem[] {
+  const { groupId: group, lagRecords } = progress
+  const stalls = stallsOf(progress, nowMs).filter(({ isStuck }) => isStuck)
+  const [first] = stalls
+  if (first === undefined) return []
+  const { cause, memberId, transaction, topic, partition, offset, sinceAtMs } = first
+  const otherCount = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
+  const othersText = otherCount === 0 ? '' : ` and ${pluralize(otherCount, 'other partition')}`
   const lagText =
     lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
+  const isUnexplained = cause === 'no-progress'
   return [
     {
-      kind: 'stuck-group',
+      kind: isUnexplained ? 'lagging-group' : 'stuck-group',
       consequence: 'degraded',
-      title: `Consumer group ${group} is stuck on ${partitionName}${othersText}`,
-      text: `Member ${memberId} has been processing the record at offset ${offset} for ${duration}.${lagText}`,
+      title: `Consumer group ${group} ${isUnexplained ? 'makes no progress' : 'is stuck'} on ${topic}-${partition}${othersText}`,
+      text: stallText(first, nowMs) + lagText,
       sinceAtMs,
-      place: { group, topic, partition, offset, memberId },
-      command: commandFor(group),
-    },
-  ]
-}
-
-function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
-  // `stop` is the position in the lagging partition that has gone longest without progress.
-  const { groupId: group, memberCount, stop, lagRecords } = progress
-  if (memberCount === 0 || stop === null || nowMs - stop.sinceAtMs < NO_PROGRESS_MS || isStuck(progress, nowMs))
-    return []
-  const { topic, partition, offset, sinceAtMs } = stop
-  return [
-    {
-      kind: 'lagging-group',
-      consequence: 'degraded',
-      title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${pluralize(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
-      sinceAtMs,
-      place: { group, topic, partition, offset },
-      command: commandFor(group),
+      place: {
+        group,
+        topic,
+        partition,
+        ...(transaction ? { transaction } : { offset }),
+        ...(memberId && { memberId }),
+      },
+      command: transaction ? 'stratalog transaction list' : commandFor(group),
     },
   ]
 }

@@ -36,7 +36,13 @@ export class NewestMatches {
   }
 
   get newestFirst(): FoundRecord[] {
-    return this.#kept.map(({ record, valueBytes }) => ({ record, valueBytes })).reverse()
+    return this.#kept
+      .map(({ record, valueBytes, countBefore }) => ({
+        record,
+        valueBytes,
+        newerCount: this.#examinedCount - countBefore - 1,
+      }))
+      .reverse()
   }
 
   /** The offset of the oldest kept match, if older ones were dropped. Records before it count as not examined. */

@@ -60,6 +60,7 @@ const scanResultBody = headAndRecordsCodec(
     problem: nullable(v.object({ code: v.string(), message: v.string() })),
     /** The full size of each match's value, which may be truncated in the record that is sent. */
     valueBytes: v.array(nullable(v.number())),
+    newerCounts: v.array(v.number()).optional(),
   }),
 )
 
@@ -80,6 +81,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
           ...rest,
           problem: problem && { code: problem.code, message: problem.message },
           valueBytes: matches.map(({ valueBytes }) => valueBytes),
+          newerCounts: matches.map(({ newerCount = 0 }) => newerCount),
         },
         records: matches.map(({ record }) => record),
       })
@@ -87,11 +89,15 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
     decode: (bytes) => {
       if (bytes.length === 0) return null
       const { head, records } = scanResultBody.decode(bytes)
-      const { problem, valueBytes, ...rest } = head
+      const { problem, valueBytes, newerCounts, ...rest } = head
       return {
         ...rest,
         problem: problem && new StratalogError(problem.code as ErrorName, problem.message),
-        matches: records.map((record, index) => ({ record, valueBytes: valueBytes[index] ?? null })),
+        matches: records.map((record, index) => ({
+          record,
+          valueBytes: valueBytes[index] ?? null,
+          newerCount: newerCounts?.[index],
+        })),
       }
     },
   },

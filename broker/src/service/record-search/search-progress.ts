@@ -17,6 +17,8 @@ import type { LogRecord } from '@stratalog/proto/records'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 
 export interface FoundRecord {
+  /** How many of its scan's records are newer. Release 0.5.0 does not tell. */
+  readonly newerCount?: number | undefined
   /** The record's value may be truncated. */
   readonly record: DecodedRecord
   /** The size of the whole value, or of its JSON if it was decoded; null if it is not truncated. */
@@ -69,6 +71,8 @@ interface PartitionState {
   reachedMs: number
   span: number
   isScanning: boolean
+  /** The records from the position on that this request has examined. */
+  recordCount: number
   /** Whether this request has finished scanning the partition. */
   isDoneForRequest: boolean
 }
@@ -79,6 +83,8 @@ interface SortedMatch extends Match {
    * each partition's offset order even if its timestamps are out of order.
    */
   readonly sortMs: number
+  /** The partition's `recordCount` if the next request resumes at this match. */
+  readonly resumedCount: number
 }
 
 const FIRST_SPAN_OFFSETS = 100
@@ -89,7 +95,6 @@ export class SearchProgress {
   #matches: SortedMatch[] = []
   #hasDroppedMatches = false
   #hasSearched = false
-  #recordCount = 0
   #oldestMs = Number.POSITIVE_INFINITY
   readonly #problems: StratalogError[] = []
 
@@ -106,6 +111,7 @@ export class SearchProgress {
           position,
           span: FIRST_SPAN_OFFSETS,
           isScanning: false,
+          recordCount: 0,
           isDoneForRequest: position === 'done',
         }
         // Partitions that have not been scanned yet come first.
@@ -138,13 +144,13 @@ export class SearchProgress {
     state.position = isDone ? 'done' : startOffset
     state.isDoneForRequest = isDone
     state.span = nextSpan
-    this.#recordCount += recordCount
     if (problem !== null) this.#problems.push(problem)
     let sortMs = state.reachedMs
     for (const match of matches) {
       sortMs = Math.min(sortMs, match.record.timestamp)
-      this.#matches.push({ ...match, partition, sortMs })
+      this.#matches.push({ ...match, partition, sortMs, resumedCount: state.recordCount + (match.newerCount ?? 0) })
     }
+    state.recordCount += recordCount
     if (oldestMs !== null) {
       this.#oldestMs = Math.min(this.#oldestMs, oldestMs)
       state.reachedMs = Math.min(sortMs, oldestMs)
@@ -172,7 +178,7 @@ export class SearchProgress {
   }
 
   get recordCount(): number {
-    return this.#recordCount
+    return [...this.#partitions.values()].reduce((sum, { recordCount }) => sum + recordCount, 0)
   }
 
   get problems(): readonly StratalogError[] {
@@ -216,10 +222,11 @@ export class SearchProgress {
     const dropped = this.#matches.splice(end)
     this.#hasDroppedMatches = true
     // Iterate oldest first, so that each partition resumes at its newest dropped match.
-    for (const { partition, record, sortMs } of dropped.reverse()) {
+    for (const { partition, record, sortMs, resumedCount } of dropped.reverse()) {
       const state = this.#partitions.get(partition)!
       state.position = record.offset + 1
       state.reachedMs = sortMs
+      state.recordCount = resumedCount
       state.isDoneForRequest = true
     }
   }

@@ -16,7 +16,7 @@ export class SecurityApi {
   constructor(options: ServiceContext) {
     const changes = new SecurityChanges(options)
     this.acls = new AclApi(changes, options)
-    this.users = new UserApi(changes)
+    this.users = new UserApi(changes, options.access)
     this.quotas = new QuotaApi(changes)
   }
 }

@@ -2,6 +2,7 @@
  * Manages users that authenticate with a password. Passwords are never stored or returned; only their SCRAM verifiers
  * are.
  */
+
 import { newScramVerifier, type ScramVerifier, StratalogError, scramVerifierOf } from '@stratalog/proto'
 import {
   type Credential,
@@ -10,8 +11,10 @@ import {
   type SecurityImage,
   type SecurityRecord,
 } from '../../metadata/security-image.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import { ITERATIONS_MAX, ITERATIONS_MIN } from '../../security/scram.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { isEncryptedOrLocal } from './authentication-api.ts'
 import { checkName } from './checked-name.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
@@ -41,8 +44,10 @@ const KEY_BYTES: Readonly<Record<ScramMechanism, number>> = { 'SCRAM-SHA-256': 3
 
 export class UserApi {
   readonly #changes: SecurityChanges
+  readonly #access: ServiceContext['access']
 
-  constructor(changes: SecurityChanges) {
+  constructor(changes: SecurityChanges, access: ServiceContext['access']) {
+    this.#access = access
     this.#changes = changes
   }
 
@@ -107,8 +112,23 @@ export class UserApi {
    * Errors: CLUSTER_AUTHORIZATION_FAILED; UNACCEPTABLE_CREDENTIAL, also if the password was sent over an insecure
    * connection.
    */
-  async setPassword(context: RequestContext, user: string, password: string, validateOnly = false): Promise<void> {
-    await this.#changes.read(context, 'alter')
+  async setPassword(
+    context: RequestContext,
+    user: string,
+    password: string,
+    { validateOnly = false, replace = true }: { readonly validateOnly?: boolean; readonly replace?: boolean } = {},
+  ): Promise<void> {
+    const known = [...(await this.#changes.read(context, 'alter')).credentials.values()].some(
+      (each) => each.user === user,
+    )
+    if (known && !replace) {
+      const hint = "Choose another name, or change that user's password."
+      throw new StratalogError('DUPLICATE_RESOURCE', `the user ${JSON.stringify(user)} exists`, { hint })
+    }
+    if (!known && /:|^\s|\s$/.test(user)) {
+      const hint = 'Choose another name. Basic authentication ends the name at its first colon.'
+      throw new StratalogError('UNACCEPTABLE_CREDENTIAL', 'the user name has a colon, or a space at an end', { hint })
+    }
     if (!isEncryptedOrLocal(context.connection)) {
       const text = 'passwords are not accepted over a connection without TLS, where others can read them'
       const hint = 'Use https or a broker on this host, and choose another password: this one was sent in the clear.'
@@ -131,6 +151,18 @@ export class UserApi {
     if (this.#changes.wasApplied(options)) return []
     const userCredentials = [...credentials.values()].filter((credential) => credential.user === user)
     if (userCredentials.length === 0) throw unknownUser(user)
+    const isOtherAdministrator = ({ user: other }: Credential): boolean =>
+      other !== user &&
+      this.#access.allows(
+        { connection: context.connection, clientId: '', principal: { ...context.principal, name: other } },
+        'alter',
+        'cluster',
+        CLUSTER,
+      )
+    if (context.principal.name === user && ![...credentials.values()].some(isOtherAdministrator)) {
+      const hint = 'Add another user who may alter the cluster first, or remove this one as another administrator.'
+      throw new StratalogError('INVALID_REQUEST', `${user} is the last administrator with a password`, { hint })
+    }
     const records = userCredentials.map(({ mechanism }) => ({ type: 'credential-removed', user, mechanism }) as const)
     await this.#changes.change(context, records, options)
     return userCredentials.map(({ mechanism }) => mechanism)

@@ -37,6 +37,7 @@ export interface TopicStatistics {
   readonly remoteBytes?: number | null
   /** Whether any of its partitions lacks a leader, a replica or free disk space. */
   readonly hasProblem: boolean
+  readonly isLeaderless: boolean
 }
 
 interface ClusterStatistics {
@@ -91,6 +92,7 @@ export class Statistics {
         recordCount: hasAllLeaders ? recordCount : null,
         ...(remoteBytes.has(topicId) && { remoteBytes: hasAllLeaders ? remoteBytes.get(topicId)! : null }),
         hasProblem: faultyCount > 0 || isLeaderless,
+        isLeaderless,
       }
     }
   }

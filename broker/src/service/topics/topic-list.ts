@@ -10,7 +10,7 @@ import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { GroupApi } from '../groups/group-api.ts'
-import { isStuck } from '../health/group-problems.ts'
+import { stallsOf } from '../groups/group-stalls.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { Statistics, TopicStatistics } from '../statistics/statistics.ts'
@@ -159,14 +159,14 @@ export class TopicList {
     const nowMs = this.#options.clock.nowMs()
     const readers = new Map<string, TopicReader[]>()
     for (const progress of groups) {
-      const { groupId: group, topics, stalls } = progress
-      const isGroupStuck = isStuck(progress, nowMs)
+      const { groupId: group, topics } = progress
+      const stalls = stallsOf(progress, nowMs)
       for (const { topic, lagMs, lagRecords } of topics) {
         const reader = {
           group,
           lagMs,
           lagRecords,
-          isStuck: isGroupStuck && stalls.some((stall) => stall.topic === topic),
+          isStuck: stalls.some((stall) => stall.isStuck && stall.topic === topic),
         }
         const known = readers.get(topic)
         if (known === undefined) readers.set(topic, [reader])

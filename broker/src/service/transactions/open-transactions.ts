@@ -84,6 +84,7 @@ export class OpenTransactions {
     const { transactionalReplicas, coordinator } = this.#broker
     for (const replica of transactionalReplicas) {
       if (!replica.transactions.mayBeOpen) transactionalReplicas.delete(replica)
+      replica.transactions.observeOldest()
       if (!replica.isServing) continue
       const participant = {
         kind: 'partition',

@@ -176,6 +176,7 @@ export const LIST_TRANSACTIONS: PeerRequestType<null, readonly TransactionSummar
     v.array(
       v.object({
         transaction,
+        transactionalId: v.string().optional(),
         state: v.union(v.literal('open'), v.literal('committing')),
         ageMs: v.number(),
         participants: list(participant),

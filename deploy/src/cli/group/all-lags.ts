@@ -22,6 +22,7 @@ const CONCURRENCY = 32
 
 export interface GroupLag extends Pick<GroupListing, 'groupId' | 'state' | 'memberCount'> {
   readonly total: LagTotal
+  readonly reasons: readonly string[]
 }
 
 interface AllLags {
@@ -48,6 +49,7 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
       rightColumn('BEHIND', ({ total }) => (total.lagMs === null ? '-' : formatDuration(total.lagMs))),
       rightColumn('UNCOMMITTED', ({ total }) => total.uncommittedCount),
       rightColumn('UNKNOWN', ({ total }) => total.unknownCount),
+      leftColumn('BLOCKED BY', ({ reasons }) => reasons[0] ?? '-'),
     ],
     options.output,
   )
@@ -83,10 +85,10 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
   const describeRemainingGroups = async (): Promise<void> => {
     for (const { groupId } of remainingGroups) {
       try {
-        const { state, members, workerCount, partitions } = await admin.describeGroup(groupId)
+        const { state, members, workerCount, partitions, reasons } = await admin.describeGroup(groupId)
         const chosen = partitions.filter((partition) => selections === null || isSelected(selections, partition))
         if (selections !== null && chosen.length === 0) continue
-        lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen) })
+        lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen), reasons })
       } catch (error) {
         if (!isStratalogError(error)) throw error
         // The group was deleted after it was listed.

@@ -26,7 +26,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { showAllLags, throwIfIncomplete } from './all-lags.ts'
 import { withGroupSuggestion } from './find-group.ts'
 import { exceededLimits, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
-import { formatGroupType, lagText, partitionColumns, renderGroup } from './group-text.ts'
+import { formatGroupType, lagText, partitionColumns, reasonsText, renderGroup } from './group-text.ts'
 import {
   formatTopicPartitions,
   groupByTopic,
@@ -86,7 +86,11 @@ export async function showLag(groupId: string | undefined, options: GroupLagOpti
   const partitions = group.partitions.filter((partition) => selections === null || isSelected(selections, partition))
   if (selections !== null && partitions.length === 0) throw nothingSelectedError(groupId, options.topic ?? [])
   const total = totalLag(partitions)
-  printDocument({ groupId, total, partitions }, () => renderLag(group, partitions, total), options.output)
+  printDocument(
+    { groupId, total, partitions, reasons: group.reasons },
+    () => renderLag(group, partitions, total),
+    options.output,
+  )
   checkLag(groupId, total, options)
 }
 
@@ -120,7 +124,7 @@ function describe(admin: AdminClient, groupId: string): Promise<GroupDescription
 }
 
 function renderLag(group: GroupDescription, partitions: GroupDescription['partitions'], total: LagTotal): string {
-  return `${renderTable(partitionColumns(group, Date.now()), partitions)}total: ${lagText(total)}\n`
+  return `${renderTable(partitionColumns(group, Date.now()), partitions)}total: ${lagText(total)}\n${reasonsText(group.reasons)}`
 }
 
 function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): void {

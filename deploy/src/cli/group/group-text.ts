@@ -82,13 +82,11 @@ export function renderGroup(
     ['lag', lagText(totalLag(partitions))],
     ...extraHeaderLines,
   ])
-  const reasonList =
-    reasons.length === 0 ? '' : `\nblocked by:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
   const settings = Object.entries(group.settings ?? {})
   const settingTable = settings.length === 0 ? '' : `\n${renderTable(SETTING_COLUMNS, settings)}`
   const memberTable = members.length === 0 ? '' : `\n${renderTable(MEMBER_COLUMNS, members)}`
   const partitionTable = partitions.length === 0 ? '' : `\n${renderTable(partitionColumns(group, nowMs), partitions)}`
-  return `${head}${reasonList}${settingTable}${memberTable}${partitionTable}`
+  return `${head}${reasonsText(reasons)}${settingTable}${memberTable}${partitionTable}`
 }
 
 /** Formats the group type: `consumer`, or `consumer, classic` if the members assign the partitions themselves. */
@@ -122,4 +120,8 @@ function ownerName(ownerId: string, members: readonly GroupMemberDescription[]):
   let length = SHORT_ID_LENGTH
   while (members.some(({ memberId }) => memberId !== ownerId && memberId.startsWith(ownerId.slice(0, length)))) length++
   return ownerId.slice(0, length)
+}
+
+export function reasonsText(reasons: readonly string[]): string {
+  return reasons.length === 0 ? '' : `\nblocked by:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
 }

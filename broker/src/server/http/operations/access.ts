@@ -39,7 +39,8 @@ export function accessHandlers(options: HandlerOptions): Handlers<AccessOperatio
         'error' in each ? [] : { name: each.user, mechanisms: each.credentials.map(({ mechanism }) => mechanism) },
       ),
     }),
-    setPassword: (call, { user, dryRun }, { password }) => users.setPassword(call, user, password, dryRun),
+    setPassword: (call, { user, dryRun, replace }, { password }) =>
+      users.setPassword(call, user, password, { validateOnly: dryRun, replace }),
     removeUser: async (call, { user, dryRun }) => {
       await users.remove(call, user, { validateOnly: dryRun })
     },
@@ -101,6 +102,8 @@ function sessionHandlers({ services, authenticator, settings }: HandlerOptions) 
     const { session } = call
     const isAllowed = (permission: keyof typeof PERMISSIONS): boolean =>
       services.access.allows(call, PERMISSIONS[permission], 'cluster', CLUSTER)
+    // A subject counts as a topic.
+    const mayChangeSchemas = (): boolean => services.access.allows(call, 'write', 'topic', null)
     const hasLoggedIn = (session?.mechanism ?? null) !== null
     return {
       user: session !== null && hasLoggedIn ? session.principal.name : null,
@@ -110,7 +113,13 @@ function sessionHandlers({ services, authenticator, settings }: HandlerOptions) 
       isReadOnly: isReadOnly(settings['console.mode'], call),
       isRestricted: session === null || isRestrictedByAcls(services.access, call),
       ...(session !== null && services.schemas.hasExternalRegistry && { usesExternalRegistry: true }),
-      rights: session === null ? [] : (Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
+      rights:
+        session === null
+          ? []
+          : [
+              ...(Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
+              ...(mayChangeSchemas() ? ['change-schemas' as const] : []),
+            ],
     }
   }
   return {

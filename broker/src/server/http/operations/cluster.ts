@@ -104,6 +104,8 @@ function brokerAsJson(broker: BrokerDescription, controllerId: number | null, ra
     hostName: broker.hostName,
     ...(broker.site !== '' && { site: broker.site, isStandby: broker.isStandby }),
     state: stateOf(broker),
+    isDrained: broker.isDrained,
+    isDecommissioning: broker.isDecommissioning,
     isController: brokerId === controllerId,
     version: report?.version ?? null,
     startedAtMs: hasDetails ? roundedOrNull(report.startedAtMs) : null,

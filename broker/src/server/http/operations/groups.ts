@@ -3,6 +3,7 @@
 import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/proto/http-api'
 import type { GroupDetails as Details } from '../../../service/groups/group-descriptions.ts'
 import type { GroupProgress } from '../../../service/groups/group-progress.ts'
+import { type JudgedStall, stallsOf } from '../../../service/groups/group-stalls.ts'
 import type { ResetTarget } from '../../../service/groups/offset-resets.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { QUEUE_PROTOCOL } from '../../../service/queues/queue-groups.ts'
@@ -13,19 +14,24 @@ import { parseTime } from './records/read-position.ts'
 
 const GROUP_PREFIX = 'group:'
 
-export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOperations> {
-  const { groups, configs } = services
+export function groupHandlers({ services, clock }: HandlerOptions): Handlers<GroupsOperations> {
+  const { groups, configs, access } = services
   return {
     listGroups: async (call) => {
       const list = await groups.listProgress(call)
-      return { groups: list.groups.map(groupAsJson), errors: list.errors.map(apiErrorOf) }
+      return {
+        groups: list.groups.map((each) => groupAsJson(each, clock.nowMs())),
+        errors: list.errors.map(apiErrorOf),
+      }
     },
     describeGroup: async (call, { group }) => {
       const [details, { groups: allGroups }] = await Promise.all([
         groups.describe(call, group),
         groups.listProgress(call),
       ])
-      const description = detailsAsJson(details, allGroups.find(({ groupId }) => groupId === group)?.stalls ?? [])
+      const stalls = allGroups.flatMap((each) => (each.groupId === group ? stallsOf(each, clock.nowMs()) : []))
+      const rights = (['read', 'delete'] as const).filter((right) => access.allows(call, right, 'group', group))
+      const description = { ...detailsAsJson(details, stalls), rights }
       const settings = await configs.visibleGroupSettings(call, group)
       return Object.keys(settings).length === 0 ? description : { ...description, settings }
     },
@@ -44,9 +50,9 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
   }
 }
 
-export function groupAsJson(progress: GroupProgress): Group {
-  const { groupId, state, memberCount, topics, lagRecords, lagMs, stalls, emptySinceMs } = progress
-  const [longestStall] = stalls
+export function groupAsJson(progress: GroupProgress, nowMs: number): Group {
+  const { groupId, state, memberCount, topics, lagRecords, lagMs, emptySinceMs } = progress
+  const [longestStall] = stallsOf(progress, nowMs)
   return {
     group: groupId,
     state,
@@ -61,11 +67,11 @@ export function groupAsJson(progress: GroupProgress): Group {
   }
 }
 
-function stallAsJson({ memberId, topic, partition, offset, sinceAtMs }: GroupProgress['stalls'][number]): Stall {
-  return { memberId, topic, partition, offset, sinceAtMs: Math.round(sinceAtMs) }
+function stallAsJson({ transaction, sinceAtMs, ...stall }: JudgedStall): Stall {
+  return { ...stall, ...(transaction && { transaction }), sinceAtMs: Math.round(sinceAtMs) }
 }
 
-function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): GroupDetails {
+function detailsAsJson(details: Details, stalls: readonly JudgedStall[]): Omit<GroupDetails, 'rights'> {
   const { groupId, state, coordinator, groupEpoch, assignor, members, partitions, reasons } = details
   return {
     group: groupId,

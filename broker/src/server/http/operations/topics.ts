@@ -51,7 +51,7 @@ export function topicHandlers(options: HandlerOptions): Handlers<TopicsOperation
   }
 }
 
-function lifecycleHandlers({ services }: HandlerOptions) {
+function lifecycleHandlers({ services, clock }: HandlerOptions) {
   const { topics, topicList, partitionList, groups } = services
   return {
     listTopics: async (call, { q, sort, offset, limit, internal }) => {
@@ -91,7 +91,7 @@ function lifecycleHandlers({ services }: HandlerOptions) {
       await topicList.describe(call, topic)
       const list = await groups.listProgress(call)
       const readers = list.groups.filter((group) => group.topics.some((each) => each.topic === topic))
-      return { groups: readers.map(groupAsJson), errors: list.errors.map(apiErrorOf) }
+      return { groups: readers.map((each) => groupAsJson(each, clock.nowMs())), errors: list.errors.map(apiErrorOf) }
     },
     deleteTopic: async (call, { topic: name, dryRun, topicId, permanent }) => {
       const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId), permanent }
@@ -225,7 +225,7 @@ function partitionAsJson(listed: ListedPartition): Partition {
     partition,
     leaderId,
     leaderEpoch,
-    replicas: replicas.map((replica): Replica => ({ ...replica })),
+    replicas: replicas.map((replica): Replica => ({ ...replica, ...(log === null && { role: 'unknown' }) })),
     ...(standbys && { standbys: [...standbys] }),
     targetReplicas: target === null ? null : [...target],
     problems: [...problems],

@@ -7,9 +7,16 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 export function transactionHandlers({ services }: HandlerOptions): Handlers<TransactionsOperations> {
   const { api } = services.transactions
-  const transactionAsJson = ({ transaction, state, ageMs, participants }: TransactionSummary): Transaction => ({
+  const transactionAsJson = ({
+    transaction,
+    transactionalId,
+    state,
+    ageMs,
+    participants,
+  }: TransactionSummary): Transaction => ({
     producerId: transaction.producerId,
     producerEpoch: transaction.producerEpoch,
+    ...(transactionalId !== undefined && { transactionalId }),
     state,
     ageMs: Math.round(ageMs),
     partitions: participants
