@@ -24,5 +24,7 @@ setProbe(readSession)
 effect(() => {
   if (outage.value === null) void refreshAll()
 })
+// The user or the permissions may have changed while the page was hidden.
+document.addEventListener('visibilitychange', () => document.hidden || void readSession())
 void readSession()
 render(<Frame />, document.getElementById('console')!)

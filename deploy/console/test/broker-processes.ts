@@ -30,6 +30,7 @@ export interface ClusterOptions {
   readonly smallDiskBrokerId: number | null
   /** Puts the last broker into the standby site B, and the others into site A. */
   readonly hasStandby?: boolean
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export class BrokerProcesses implements AsyncDisposable {
@@ -41,7 +42,13 @@ export class BrokerProcesses implements AsyncDisposable {
     this.#brokers = brokers
   }
 
-  static async start({ count, settings, smallDiskBrokerId, hasStandby }: ClusterOptions): Promise<BrokerProcesses> {
+  static async start({
+    count,
+    settings,
+    smallDiskBrokerId,
+    hasStandby,
+    env,
+  }: ClusterOptions): Promise<BrokerProcesses> {
     const directory = mkdtempSync(join(tmpdir(), 'stratalog-console-'))
     const ports = await freePorts(count)
     const activeCount = hasStandby ? count - 1 : count
@@ -60,6 +67,7 @@ export class BrokerProcesses implements AsyncDisposable {
       return startBroker(
         { ...brokerSettings, controllers, ...settings },
         smallDiskBrokerId === index + 1 ? brokerSettings['data.dir'] : null,
+        { ...process.env, ...env },
       )
     })
     return new BrokerProcesses(directory, await Promise.all(brokers))
@@ -101,10 +109,14 @@ export class BrokerProcesses implements AsyncDisposable {
  * Resolves when the broker is ready, and rejects with its log if it exits first.
  * @param disk the directory at which to mount a small disk; null for none.
  */
-async function startBroker(settings: Readonly<Record<string, string>>, disk: string | null): Promise<BrokerProcess> {
+async function startBroker(
+  settings: Readonly<Record<string, string>>,
+  disk: string | null,
+  env: NodeJS.ProcessEnv,
+): Promise<BrokerProcess> {
   const flags = Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`])
   const args = ['--conditions=typescript-source', MAIN, 'broker', '--output', 'json', ...flags]
-  const options: SpawnOptions = { stdio: ['ignore', 'pipe', 'pipe'] }
+  const options: SpawnOptions = { stdio: ['ignore', 'pipe', 'pipe'], env }
   if (disk !== null) mkdirSync(disk)
   const child =
     disk === null

@@ -205,7 +205,7 @@ test('a topic is created and deleted after a preview, and its name must be typed
 test('a stuck consumer links to its record', { skip }, async () => {
   const { page } = visitor
   await startStuckConsumer()
-  await visitor.open(`/groups/${GROUP}`, `Stuck on partition 1 of ${TOPIC}`)
+  await visitor.open(`/groups/${GROUP}`, new RegExp(`(Slow|Stuck) on partition 1 of ${TOPIC}`))
   await visitor.check('stuck-group')
   await page.getByRole('link', { name: 'Open the record' }).click()
   await page.getByText('has been processing this record').waitFor()

@@ -55,7 +55,7 @@ export class PageVisitor implements AsyncDisposable {
 
   static async start(executablePath: string, origin: string): Promise<PageVisitor> {
     const browser = await launchBrowser(executablePath)
-    return new PageVisitor(browser, await browser.newPage(), origin)
+    return new PageVisitor(browser, await (await browser.newContext()).newPage(), origin)
   }
 
   /** Opens a page and waits until it shows a text and no section is loading. */

@@ -87,3 +87,29 @@ test('schemas are registered, used for records, changed and deleted', options, a
   // The cached list still has the subject until it is refreshed.
   visitor.assertNoFaults('deletion', /status of 404/)
 })
+
+test('with an external registry, a record is encoded and decoded with its schema', options, async () => {
+  await using registry = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskBrokerId: null })
+  const url = `http://${registry.address(1)}`
+  await using brokers = await BrokerProcesses.start({
+    count: 1,
+    settings: { 'schema.registry.url': url },
+    smallDiskBrokerId: null,
+  })
+  const origin = `http://${brokers.address(1)}`
+  const post = (to: string, body: object) =>
+    fetch(to, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
+  await post(`${url}/subjects/orders-value/versions`, { schema: orderSchema(ID) })
+  await post(`${origin}/subjects/other-value/versions`, { schema: orderSchema({ name: 'cents', type: 'long' }) })
+  await post(`${origin}/v1/topics`, { name: 'orders', partitionCount: 1 })
+  await using visitor = await PageVisitor.start(executable!, origin)
+  const { page } = visitor
+  await visitor.open('/topics/orders', 'Produce record…')
+  await page.getByRole('button', { name: 'Produce record…' }).click()
+  await page.getByLabel('Encode JSON with the latest version of orders-value').check()
+  await page.getByLabel('Value', { exact: true }).fill('{"id": 7}')
+  await page.getByRole('button', { name: 'Produce', exact: true }).click()
+  await visitor.waitFor('Decoded with')
+  assert.match(String(await page.locator('.value-box').textContent()), /"id": 7/)
+  assert.equal(await page.getByRole('link', { name: 'schema 1' }).count(), 0)
+})

@@ -1,12 +1,11 @@
-/** The views of a tiered topic in a real browser, against a real broker. */
+/** The views of a tiered topic in a real browser, against a real broker and S3's API. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { pathToFileURL } from 'node:url'
+import { startS3TestServer } from '@stratalog/bucket/testing'
 import { createClient } from '@stratalog/client'
-import { temporaryDirectory, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { BrokerProcesses } from './broker-processes.ts'
 import { findBrowser, NO_BROWSER } from './find-browser.ts'
 import { PageVisitor } from './page-visitor.ts'
@@ -16,10 +15,10 @@ const options = { skip: executable === null && NO_BROWSER, timeout: 240_000 }
 
 test('a tiered topic shows its history in the bucket, also in previews of deletions', options, async (t) => {
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
-  const directory = temporaryDirectory(t)
-  const bucket = join(directory, 'bucket')
-  const settings = { 'remote.storage.url': pathToFileURL(bucket).href, 'retention.check.ms': '100' }
-  await using brokers = await BrokerProcesses.start({ count: 1, settings, smallDiskBrokerId: null })
+  const s3 = await startS3TestServer()
+  t.after(() => s3.close())
+  const settings = { 'remote.storage.url': s3.url, 'retention.check.ms': '100' }
+  await using brokers = await BrokerProcesses.start({ count: 1, settings, smallDiskBrokerId: null, env: s3.env })
   await using visitor = await PageVisitor.start(executable!, `http://${brokers.address(1)}`)
   await using client = createClient({ bootstrap: brokers.address(1) })
   const produce = async (count: number): Promise<void> => {
@@ -53,10 +52,9 @@ test('a tiered topic shows its history in the bucket, also in previews of deleti
   await visitor.waitFor(/Deletes all its records: 0\sB on disk and [\d.]+\sKiB in the bucket/)
   await page.keyboard.press('Escape')
 
-  renameSync(bucket, `${bucket}-moved`)
-  writeFileSync(bucket, '')
+  s3.accessKeyIds.clear()
   await produce(1)
-  await assert.rejects(client.admin.bucket.sync(), /ENOTDIR/)
-  await visitor.open('/topics/orders/tiers', /Partition 0: broker 1: uploading fails: .*ENOTDIR/)
+  await assert.rejects(client.admin.bucket.sync(), /403|denied|InvalidAccessKeyId/i)
+  await visitor.open('/topics/orders/tiers', /Partition 0: broker 1: uploading fails: /)
   await visitor.check('tiered-storage-problem')
 })

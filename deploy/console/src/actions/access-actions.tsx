@@ -3,7 +3,7 @@ import type { Acl } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Field, lossPreview, type Preview } from './action.tsx'
 
 /** @param user the user whose password to change; null to add a user. */
 export function openSetPassword(user: string | null): void {
@@ -11,11 +11,13 @@ export function openSetPassword(user: string | null): void {
 }
 
 function SetPassword({ existingUser }: { readonly existingUser: string | null }) {
-  const [name, setName] = useState(existingUser ?? '')
+  const [nameText, setName] = useState('')
+  const name = existingUser ?? nameText.trim()
+  const parameters = { user: name, replace: existingUser !== null }
   const [password, setPassword] = useState('')
   const preview = async (): Promise<Preview> => {
     if (name === '' || password === '') return { text: 'Needs a name and a password.', isSubmitDisabled: true }
-    await callApi('setPassword', { user: name, dryRun: true }, { password })
+    await callApi('setPassword', { ...parameters, dryRun: true }, { password })
     return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
   }
   return (
@@ -24,10 +26,10 @@ function SetPassword({ existingUser }: { readonly existingUser: string | null })
       preview={preview}
       cliArgs={['user', 'add', [name || 'NAME'], existingUser !== null && '--replace']}
       submitLabel={existingUser === null ? 'Add user' : 'Change password'}
-      onSubmit={() => callApi('setPassword', { user: name }, { password })}
+      onSubmit={() => callApi('setPassword', parameters, { password })}
     >
       <div class="form">
-        {existingUser === null && <Field label="Name" value={name} onInput={setName} />}
+        {existingUser === null && <Field label="Name" value={nameText} onInput={setName} />}
         <Field label="Password" type="password" value={password} onInput={setPassword} />
       </div>
     </Action>
@@ -61,16 +63,24 @@ const ROLES = {
 >
 type Role = keyof typeof ROLES
 
+/** Accepts a principal too. */
+export function userNameOf(text: string): string {
+  return text.trim().replace(/^User:/, '')
+}
+
 export function openAddAcl(): void {
   openDialog('Allow or deny', AddAcl)
 }
 
 function AddAcl() {
-  const [user, setUser] = useState('')
+  const [userText, setUser] = useState('')
   const [permission, setPermission] = useState<Acl['permission']>('allow')
   const [role, setRole] = useState<Role>('write to the topic')
-  const [name, setName] = useState('')
-  const { type, operations } = ROLES[role]
+  const [nameText, setName] = useState('')
+  const [user, name] = [userNameOf(userText), nameText.trim()]
+  const { type } = ROLES[role]
+  // The other operations of a role are also needed by other roles, so only the first is denied.
+  const operations = ROLES[role].operations.slice(0, permission === 'deny' ? 1 : undefined)
   const isPrefix = name.endsWith('*') && name !== '*'
   const resourceName = type === 'cluster' ? 'kafka-cluster' : isPrefix ? name.slice(0, -1) : name
   const acls = operations.map(
@@ -87,6 +97,8 @@ function AddAcl() {
   const preview = async (): Promise<Preview> => {
     if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isSubmitDisabled: true }
     const { warnings } = await callApi('createAcls', { dryRun: true }, { acls })
+    if (permission === 'deny' && type === 'cluster')
+      return lossPreview(`${user} can no longer administer the cluster.`, user)
     const verb = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
     return warnings.length > 0
       ? { text: warnings.join(' '), tone: 'warn' }
@@ -109,7 +121,7 @@ function AddAcl() {
       onSubmit={() => callApi('createAcls', {}, { acls })}
     >
       <div class="form">
-        <Field label="User" value={user} onInput={setUser} hint="User name; * matches all users." />
+        <Field label="User" value={userText} onInput={setUser} hint="User name; * matches all users." />
         <Field
           label="Permission"
           value={permission}
@@ -118,7 +130,7 @@ function AddAcl() {
         />
         <Field label="To" value={role} onInput={(value) => setRole(value as Role)} options={Object.keys(ROLES)} />
         {type !== 'cluster' && (
-          <Field label="Name" value={name} onInput={setName} hint="A trailing * matches by prefix." />
+          <Field label="Name" value={nameText} onInput={setName} hint="A trailing * matches by prefix." />
         )}
       </div>
     </Action>
@@ -134,6 +146,7 @@ export function openRemoveAcl(acl: Acl): void {
     return {
       text: `${user} ${effect} ${operation} ${resourceType} ${resourceName}, unless another ACL applies.`,
       tone: 'warn',
+      confirm: resourceType === 'cluster' && permission === 'allow' ? user : null,
     }
   }
   const target =

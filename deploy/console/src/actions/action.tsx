@@ -9,7 +9,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import type { CommandWords } from '../format/command-line.ts'
-import { closeDialog, FormButtons } from '../frame/dialog.tsx'
+import { closeDialog, FormButtons, isSubmitting } from '../frame/dialog.tsx'
 import { StatusMessage, type Tone } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -23,6 +23,19 @@ export interface Preview {
   readonly isSubmitDisabled?: boolean
   /** The text that the user must type to confirm an irreversible change. */
   readonly confirm?: string | null
+}
+
+/** The preview of every change that loses records, redundancy or access, or that may. The user must type `name`. */
+export function lossPreview(text: ComponentChildren, name: string): Preview {
+  return { text, tone: 'bad', confirm: name }
+}
+
+export function unknownSubjectsPreview(topic: string): Preview {
+  return lossPreview('It is not known whether the topic has schemas, so the text is stored as typed.', topic)
+}
+
+export function invalidInputPreview(text: string): Preview {
+  return { text, tone: 'warn', isSubmitDisabled: true }
 }
 
 export interface ActionProps {
@@ -50,7 +63,6 @@ export function Action(props: ActionProps) {
   const { key: previewedKey, outcome } = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ChangeError | null>(null)
-  const [isSubmitting, setIsSubmitting] = useState(false)
   const currentPreview = outcome instanceof ApiResponseError ? null : outcome
   const confirm = currentPreview?.confirm ?? null
   // The preview of earlier inputs neither validates the current ones nor shows whether they need a confirmation.
@@ -58,18 +70,18 @@ export function Action(props: ActionProps) {
   const isReady = isValid && (confirm === null || typedConfirmation === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
-    if (!isReady || isSubmitting) return
-    setIsSubmitting(true)
+    if (!isReady || isSubmitting.value) return
+    isSubmitting.value = true
     setFailure(null)
     try {
       await applyChange()
       closeDialog()
-      await refreshAll()
     } catch (error) {
       setFailure(toChangeError(error))
     } finally {
-      setIsSubmitting(false)
+      isSubmitting.value = false
     }
+    await refreshAll()
   }
   return (
     <form onSubmit={submit}>
@@ -99,7 +111,7 @@ export function Action(props: ActionProps) {
       <FormButtons
         submit={submitLabel}
         className={confirm === null ? 'main' : 'danger'}
-        isDisabled={!isReady || isSubmitting}
+        isDisabled={!isReady || isSubmitting.value}
       />
     </form>
   )

@@ -5,16 +5,33 @@ import { closeDialog, openDialog } from '../frame/dialog.tsx'
 import { StatusMessage } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 
-export type ChangeError = ApiResponseError | UnreachableError
+/** The broker has responded, but has done less than was asked. The message says what happened. */
+export class IncompleteChange extends Error {}
+
+export type ChangeError = ApiResponseError | UnreachableError | IncompleteChange
+
+const MAY_BE_WRITTEN = 'The change may have been written. Check before you repeat it.'
+/** What to add to the errors of the API, whose hints are for programs. */
+const ADVICE: Readonly<Record<string, string>> = {
+  REQUEST_TIMED_OUT: MAY_BE_WRITTEN,
+  NETWORK_EXCEPTION: MAY_BE_WRITTEN,
+  VERSION_CONFLICT: 'It has changed since this dialog was opened. Close the dialog, and open it again.',
+}
 
 /** Rethrows an error that is a bug of the console. */
 export function toChangeError(error: unknown): ChangeError {
-  if (error instanceof ApiResponseError || error instanceof UnreachableError) return error
+  if (error instanceof ApiResponseError || error instanceof UnreachableError || error instanceof IncompleteChange)
+    return error
   throw error
 }
 
 export function ChangeFailure({ error }: { readonly error: ChangeError }) {
-  if (error instanceof ApiResponseError) return <ErrorMessage error={error.error} />
+  if (error instanceof IncompleteChange) return <StatusMessage tone="warn">{error.message}</StatusMessage>
+  if (error instanceof ApiResponseError) {
+    const { code, hint, details } = error.error
+    const advice = details?.['written'] === 'no' && code !== 'VERSION_CONFLICT' ? undefined : ADVICE[code]
+    return <ErrorMessage error={{ ...error.error, hint: advice ?? hint }} />
+  }
   return <StatusMessage tone="bad">No response: the change may or may not be applied.</StatusMessage>
 }
 

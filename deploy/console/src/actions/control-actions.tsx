@@ -3,15 +3,17 @@
  * and headers that selects the jobs which the group receives.
  */
 
-import { formatDuration, parseDuration } from '@stratalog/proto/duration'
+import { parseDuration } from '@stratalog/proto/duration'
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { counted } from '../format/numbers.ts'
+import { formatWithUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Field, invalidInputPreview, lossPreview, type Preview } from './action.tsx'
 import { openConfirmation, type QueueTarget, queueCliArgs } from './queue-actions.tsx'
 
+const PERIOD_MS_MAX = 86_400_000
 const PERIOD_UNITS = [
   ['h', 3_600_000],
   ['m', 60_000],
@@ -20,7 +22,7 @@ const PERIOD_UNITS = [
 ] as const
 
 export function rateLimitText({ max, periodMs }: RateLimit): string {
-  return `At most ${counted(max, 'delivery', 'deliveries')} per ${formatDuration(periodMs)}, to all workers of the group together.`
+  return `At most ${counted(max, 'delivery', 'deliveries')} per ${formatWithUnit(String(periodMs), 'ms')}, to all workers of the group together.`
 }
 
 /** Formats a period without rounding, in the syntax of the CLI. */
@@ -44,6 +46,7 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
     if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1)
       return invalidInputPreview('Deliveries must be an integer above 0.')
     if (periodMs < 1) return invalidInputPreview('The period must be a duration, such as 1s or 5m.')
+    if (periodMs > PERIOD_MS_MAX) return invalidInputPreview('The period is at most 1d.')
     return { text: rateLimitText(rateLimit) }
   }
   return (
@@ -147,9 +150,5 @@ function bindingCliArgs({ key, headers = {} }: Binding): string[] {
 /** The preview for a change after which the group receives fewer jobs. */
 function narrowingPreview(condition: string, { group }: QueueTarget): Preview {
   const text = `The group skips all jobs that ${condition}, including those that are waiting now. This cannot be undone.`
-  return { text, tone: 'bad', confirm: group }
-}
-
-function invalidInputPreview(text: string): Preview {
-  return { text, tone: 'warn', isSubmitDisabled: true }
+  return lossPreview(text, group)
 }

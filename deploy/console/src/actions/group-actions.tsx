@@ -1,6 +1,6 @@
 /** Dialogs that reset a consumer group's offsets and delete a group. */
-import type { GroupDetails, OffsetChange, ResetRequest, Stall } from '@stratalog/proto/http-api'
-import { useState } from 'preact/hooks'
+import type { GroupDetails, OffsetChange, ResetRequest } from '@stratalog/proto/http-api'
+import { useMemo, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { counted, integerOrUnknown, signed, UNKNOWN } from '../format/numbers.ts'
@@ -10,9 +10,10 @@ import { zone } from '../frame/preferences.ts'
 import { navigate, pageUrl } from '../frame/router.ts'
 import { toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
-import { Action, type Preview } from './action.tsx'
+import { Action, Field, invalidInputPreview, lossPreview, type Preview } from './action.tsx'
+import { IncompleteChange } from './change-failure.tsx'
 
-type ResetMode = 'skip' | 'time' | 'earliest' | 'latest' | 'group'
+type ResetMode = 'time' | 'earliest' | 'latest' | 'group'
 
 const SHOWN_CHANGES_MAX = 6
 const COLUMNS = [
@@ -23,36 +24,77 @@ const COLUMNS = [
   { name: 'Difference', kind: 'num' },
 ]
 
-export function openResetOffsets(group: GroupDetails, initialMode: ResetMode = 'time'): void {
-  openDialog(`Reset offsets of ${group.group}`, () => <ResetOffsets group={group} initialMode={initialMode} />)
+export function openResetOffsets(group: string): void {
+  openDialog(`Reset offsets of ${group}`, () => <ResetOffsets group={group} />)
 }
 
-function ResetOffsets({
-  group: { group, stalls },
-  initialMode,
-}: {
-  readonly group: GroupDetails
-  readonly initialMode: ResetMode
-}) {
-  const [position, setPosition] = useState<Position>({ mode: initialMode, time: '2 h ago', otherGroup: '' })
+/** The record that a group should pass. */
+export interface SkippedRecord {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+export function openSkip(group: string, record: SkippedRecord): void {
+  openDialog(`Skip a record of ${record.topic}, partition ${record.partition}`, () => (
+    <Skip group={group} {...record} />
+  ))
+}
+
+/** Sends the offset after the record, so that a repeated or outdated request skips no other. */
+function Skip({ group, topic, partition, offset: proposed }: SkippedRecord & { readonly group: string }) {
+  const [text, setText] = useState(String(proposed))
+  const offset = /^\d[\d,]*$/.test(text.trim()) ? Number(text.replaceAll(',', '')) : null
+  const request = { to: String((offset ?? 0) + 1), partitions: [{ topic, partitions: [partition] }] }
+  const preview = async (): Promise<Preview> => {
+    if (offset === null) return invalidInputPreview('Enter the offset of the record.')
+    const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
+    const { fromOffset, error } = offsets[0]!
+    if (error !== undefined || fromOffset === null) return previewOf(offsets, group)
+    if (fromOffset > offset) return invalidInputPreview(`The group has passed offset ${offset} already.`)
+    const uncommitted = ` Its commit is at ${fromOffset}, so the records from there on are not read again either.`
+    return lossPreview(`The group continues after offset ${offset}.${fromOffset < offset ? uncommitted : ''}`, group)
+  }
+  const skip = async (): Promise<void> => {
+    const { text: outcome, isSubmitDisabled } = await preview()
+    if (isSubmitDisabled) throw new IncompleteChange(String(outcome))
+    await resetOffsets(group, request)
+  }
+  return (
+    <Action
+      previewKey={text}
+      preview={preview}
+      cliArgs={['group', 'seek', [group], '--to', request.to, '--topic', `${topic}:${partition}`]}
+      submitLabel="Skip"
+      onSubmit={skip}
+    >
+      <div class="form">
+        <Field label="Offset" value={text} onInput={setText} hint="Of the record that the group cannot handle." />
+      </div>
+    </Action>
+  )
+}
+
+async function resetOffsets(group: string, request: ResetRequest): Promise<void> {
+  const { offsets } = await callApi('resetOffsets', { group }, request)
+  const errors = offsets.flatMap(({ error }) => error ?? [])
+  if (errors.length === 0) return
+  const count = `${offsets.length - errors.length} of ${counted(offsets.length, 'partition')}`
+  throw new IncompleteChange(`${count} moved. ${toSentence(errors[0]!.message)}`)
+}
+
+function ResetOffsets({ group }: { readonly group: string }) {
+  const [position, setPosition] = useState<Position>({ mode: 'time', time: '2 h ago', otherGroup: '' })
   const { mode, time, otherGroup } = position
-  // A stall is a record that a member has been processing for a long time. The mode `skip` skips that record.
-  const stall = stalls[0] ?? null
-  const atMs = parseTime(time, currentTime(), zone.value)
+  // A time such as `2 h ago` must not move between the preview and the change.
+  const atMs = useMemo(() => parseTime(time, currentTime(), zone.value), [time])
   const targets: Readonly<Record<ResetMode, string>> = {
-    skip: '+1',
     time: atMs === null ? time : new Date(atMs).toISOString(),
     earliest: 'earliest',
     latest: 'latest',
     group: `group:${otherGroup}`,
   }
-  const skippedStall = mode === 'skip' ? stall : null
-  const request: ResetRequest = {
-    to: targets[mode],
-    ...(skippedStall === null
-      ? {}
-      : { partitions: [{ topic: skippedStall.topic, partitions: [skippedStall.partition] }] }),
-  }
+  const request: ResetRequest = { to: targets[mode] }
   const preview = async (): Promise<Preview> => {
     if (mode === 'time' && atMs === null) {
       return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isSubmitDisabled: true }
@@ -62,16 +104,15 @@ function ResetOffsets({
     const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     return previewOf(offsets, group)
   }
-  const topicArgs = skippedStall === null ? [] : ['--topic', `${skippedStall.topic}:${skippedStall.partition}`]
   return (
     <Action
       previewKey={JSON.stringify(position)}
       preview={preview}
-      cliArgs={['group', 'seek', [group], '--to', request.to, ...topicArgs]}
+      cliArgs={['group', 'seek', [group], '--to', request.to]}
       submitLabel="Reset offsets"
-      onSubmit={() => callApi('resetOffsets', { group }, request)}
+      onSubmit={() => resetOffsets(group, request)}
     >
-      <PositionForm position={position} onChange={setPosition} stall={stall} atMs={atMs} />
+      <PositionForm position={position} onChange={setPosition} atMs={atMs} />
     </Action>
   )
 }
@@ -87,12 +128,10 @@ interface Position {
 function PositionForm({
   position,
   onChange,
-  stall,
   atMs,
 }: {
   readonly position: Position
   readonly onChange: (position: Position) => void
-  readonly stall: Stall | null
   /** The parsed time. */
   readonly atMs: number | null
 }) {
@@ -112,7 +151,6 @@ function PositionForm({
   return (
     <fieldset>
       <legend class="sr">New position</legend>
-      {stall && radioOption('skip', `Skip one record on partition ${stall.partition} of ${stall.topic}`)}
       <div class="option">
         {radioOption('time', 'To a point in time:')}
         <input

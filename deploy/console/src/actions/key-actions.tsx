@@ -1,26 +1,27 @@
 /** The dialogs that change a key, on the condition that it is still as it was shown when they were opened. */
 
-import type { Record as ApiRecord, AppendKeyParameters } from '@stratalog/proto/http-api'
+import type { AppendKeyParameters } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
-import { FORMATS, type Format, type KeyTarget, keyParameters } from '../api/keys.ts'
+import { FORMATS, type Format, type KeyTarget, keyParameters, type TaggedRecord } from '../api/keys.ts'
 import { requestLine } from '../api/operations.ts'
-import { refreshAll } from '../api/source.ts'
+import { useEncodedParts } from '../api/registry.ts'
 import type { CommandWords } from '../format/command-line.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { withLineEndsOf } from '../records/new-record.ts'
+import { Action, Field, type Preview, unknownSubjectsPreview } from './action.tsx'
 
 type ValueSchema = Pick<AppendKeyParameters, 'valueSubject' | 'valueMessage'>
 
 const NOT_JSON: Preview = { text: 'The value must be JSON to be encoded.', tone: 'bad', isSubmitDisabled: true }
 
-export function openUpdateKey(target: KeyTarget, current: ApiRecord | null): void {
+export function openUpdateKey(target: KeyTarget, current: TaggedRecord | null): void {
   openDialog(current === null ? 'Create the key' : 'Update the key', () => (
     <UpdateKey target={target} current={current} />
   ))
 }
 
-export function openDeleteKey(target: KeyTarget, current: ApiRecord): void {
+export function openDeleteKey(target: KeyTarget, current: TaggedRecord): void {
   const text = `Appends a tombstone ${conditionText(current)}. Compaction, if enabled, then deletes its history.`
   openDialog('Delete the key', () => (
     <Action
@@ -33,9 +34,14 @@ export function openDeleteKey(target: KeyTarget, current: ApiRecord): void {
   ))
 }
 
-function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly current: ApiRecord | null }) {
-  const [value, setValue] = useState(current?.value ?? current?.valueBase64 ?? '')
-  const [format, setFormat] = useState(formatOf(current))
+function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly current: TaggedRecord | null }) {
+  const stored = current?.value ?? current?.valueBase64 ?? ''
+  const [typed, setValue] = useState(stored)
+  const value = withLineEndsOf(stored, typed)
+  const encodedParts = useEncodedParts(target.topic)
+  const [chosenFormat, setFormat] = useState(current && formatOf(current))
+  const format = chosenFormat ?? (encodedParts?.includes('value') ? 'schema' : 'text')
+  const isFormatKnown = chosenFormat !== null || encodedParts !== null
   const valueSubject = `${target.topic}-value`
   const message = current?.valueMessage
   const schema = format === 'schema' ? { valueSubject, ...(message !== undefined && { valueMessage: message }) } : {}
@@ -47,15 +53,17 @@ function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly c
   }
   return (
     <Action
-      previewKey={String(record === null)}
-      preview={async () => (record === null ? NOT_JSON : preview)}
+      previewKey={`${record === null} ${isFormatKnown}`}
+      preview={async () =>
+        record === null ? NOT_JSON : isFormatKnown ? preview : unknownSubjectsPreview(target.topic)
+      }
       cliArgs={[...cliArgs('append', target, current), '--format', 'jsonl', ...schemaArgs(schema)]}
       cliInput={record ?? 'RECORD'}
       submitLabel="Save"
       onSubmit={() => append(target, current, record!, schema)}
     >
       <div class="form">
-        <Field label="Value" type="multiline" rows={8} value={value} onInput={setValue} />
+        <Field label="Value" type="multiline" rows={8} value={typed} onInput={setValue} />
         <Field
           label="Format"
           value={format}
@@ -68,7 +76,7 @@ function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly c
   )
 }
 
-function formatOf(record: ApiRecord | null): Format {
+function formatOf(record: TaggedRecord | null): Format {
   if ((record?.valueSchemaId ?? record?.valueSchemaGuid) !== undefined) return 'schema'
   return record?.valueBase64 === undefined ? 'text' : 'base64'
 }
@@ -83,11 +91,11 @@ function jsonRecord(value: string): string | null {
   return `{"value":${value.replace(/\s*[\r\n]\s*/g, ' ')}}`
 }
 
-function conditionText(current: ApiRecord | null): string {
+function conditionText(current: TaggedRecord | null): string {
   return `if the key is still ${current === null ? 'absent' : `at version ${current.offset}`}`
 }
 
-function cliArgs(command: string, { topic, key, format }: KeyTarget, current: ApiRecord | null): CommandWords {
+function cliArgs(command: string, { topic, key, format }: KeyTarget, current: TaggedRecord | null): CommandWords {
   const formatArgs = { text: [], base64: ['--key-encoding', 'base64'], schema: ['--key-subject', `${topic}-key`] }
   return ['key', command, [topic, key], ...formatArgs[format], '--if-version', String(current?.offset ?? 'absent')]
 }
@@ -99,19 +107,13 @@ function schemaArgs({ valueSubject, valueMessage }: ValueSchema): string[] {
 
 async function append(
   target: KeyTarget,
-  current: ApiRecord | null,
+  current: TaggedRecord | null,
   record: string,
   schema: ValueSchema = {},
 ): Promise<void> {
-  const headers = current === null ? { 'if-none-match': '*' } : { 'if-match': `"${current.offset}"` }
-  try {
-    await callPath(
-      { ...requestLine('appendKey', { ...keyParameters(target), ...schema }), headers },
-      `{"records":[${record}]}`,
-    )
-  } catch (error) {
-    // After a conflict, the page behind the dialog shows the new version.
-    void refreshAll()
-    throw error
-  }
+  const headers = current === null ? { 'if-none-match': '*' } : { 'if-match': current.etag }
+  await callPath(
+    { ...requestLine('appendKey', { ...keyParameters(target), ...schema }), headers },
+    `{"records":[${record}]}`,
+  )
 }

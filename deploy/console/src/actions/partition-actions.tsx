@@ -1,10 +1,13 @@
 /** Dialogs that move partitions and their leadership, and delete their oldest records. */
+
 import type { PartitionDetails } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { bytesText, counted, integerText } from '../format/numbers.ts'
+import { useCluster } from '../api/cluster.ts'
+import { bytesText, counted, integerOrUnknown, integerText } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Field, invalidInputPreview, type Preview } from './action.tsx'
+import { replicasPreview } from './topic-actions.tsx'
 
 interface PartitionProps {
   readonly topic: string
@@ -18,16 +21,17 @@ export function openTransfer(props: PartitionProps): void {
 }
 
 function Transfer({ topic, details: { partition, replicas, leaderId } }: PartitionProps) {
-  const followers = replicas.filter(({ role }) => role === 'voter')
+  const drainedIds = useCluster().data.value?.brokers.flatMap(({ brokerId, isDrained }) => (isDrained ? brokerId : []))
+  const followers = replicas.filter(({ role, brokerId }) => role === 'voter' && !drainedIds?.includes(brokerId))
   const [chosen, setChosen] = useState(
     String((followers.find(({ isCaughtUp }) => isCaughtUp) ?? followers[0])?.brokerId ?? ''),
   )
   const brokerId = Number(chosen)
-  const replica = replicas.find((each) => each.brokerId === brokerId)
+  const replica = followers.find((each) => each.brokerId === brokerId)
   const preview = async (): Promise<Preview> =>
     replica?.isCaughtUp
       ? { text: `Broker ${brokerId} is in sync and takes over without interruption for clients.` }
-      : { text: `Broker ${chosen} cannot lead: it has no replica in sync.`, tone: 'bad', isSubmitDisabled: true }
+      : { text: 'Only a broker that is in sync and not drained can lead.', tone: 'bad', isSubmitDisabled: true }
   return (
     <Action
       previewKey={chosen}
@@ -56,16 +60,19 @@ export function openMove(props: PartitionProps): void {
 function Move({ topic, details: { partition, replicas, logBytes, tiers } }: PartitionProps) {
   const current = replicas.map(({ brokerId }) => brokerId)
   const [brokerIdsText, setTyped] = useState(current.join(','))
-  const ids = brokerIdsText.split(',').map((id) => Number(id.trim() || Number.NaN))
+  const ids = (brokerIdsText.match(/[^\s,]+/g) ?? []).map(Number)
   const preview = async (): Promise<Preview> => {
+    if (!ids.every(Number.isInteger)) return invalidInputPreview('Enter the ids of brokers, such as 1,2,3.')
+    const previewOf = (text: string): Preview =>
+      replicasPreview(text, current.length, ids.length, `${topic}-${partition}`)
     await callApi('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
     const addedBrokerIds = ids.filter((id) => !current.includes(id))
-    if (addedBrokerIds.length === 0) return { text: 'Copies nothing: only the order changes, or replicas are removed.' }
+    if (addedBrokerIds.length === 0) return previewOf('Copies nothing.')
     const size = logBytes === null ? 'The log' : bytesText(logBytes * addedBrokerIds.length)
     const atMost = tiers !== undefined && logBytes !== null ? 'At most ' : ''
-    return {
-      text: `${atMost}${size} is copied to broker ${addedBrokerIds.join(' and ')}. Old replicas are removed last.`,
-    }
+    return previewOf(
+      `${atMost}${size} is copied to broker ${addedBrokerIds.join(' and ')}. Old replicas are removed last.`,
+    )
   }
   return (
     <Action
@@ -117,7 +124,7 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset,
           label="All before offset"
           value={before}
           onInput={setBefore}
-          hint={`The log has offsets ${integerText(logStartOffset ?? 0)} to ${integerText((endOffset ?? 1) - 1)}. For all of them: end`}
+          hint={`The log has offsets ${integerOrUnknown(logStartOffset)} to ${integerOrUnknown(endOffset && endOffset - 1)}. For all of them: end`}
         />
       </div>
     </Action>

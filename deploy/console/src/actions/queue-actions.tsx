@@ -1,12 +1,14 @@
 /** The dialogs that pause a queue, and that remove, cancel or redrive its jobs. */
 
 import type { Topic } from '@stratalog/proto/http-api'
-import { callApi } from '../api/client.ts'
+import { ApiResponseError, callApi } from '../api/client.ts'
 import type { CommandWords } from '../format/command-line.ts'
 import { counted } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { openDialog } from '../frame/dialog.tsx'
+import { toSentence } from '../parts/section.tsx'
 import { Action, type ActionProps, type Preview } from './action.tsx'
+import { IncompleteChange } from './change-failure.tsx'
 
 /** The queue and the group that an action applies to. */
 export interface QueueTarget {
@@ -18,6 +20,12 @@ export interface QueueTarget {
 
 /** The most dead letters that the broker moves back to the queue in one request. */
 const REDRIVE_COUNT_MAX = 1000
+
+const GONE = 'dead letter was retried or removed'
+
+function assertInTime(isDone: boolean, reason: string): void {
+  if (!isDone) throw new IncompleteChange(`Too late: the ${reason} meanwhile.`)
+}
 
 export function deadLetterTopicOf(queue: string): string {
   return `${queue}.dead`
@@ -37,11 +45,15 @@ export function openConfirmation(
   openDialog(title, () => <Action previewKey="" preview={() => Promise.resolve(preview)} {...props} />)
 }
 
-export function openPause(target: QueueTarget, paused: boolean): void {
+export function continuingText(otherGroups: readonly string[]): string {
+  return otherGroups.length === 0 ? '' : ` Other groups are not affected: ${otherGroups.join(', ')}.`
+}
+
+export function openPause(target: QueueTarget, paused: boolean, otherGroups: readonly string[]): void {
   const { queue, group } = target
   const button = paused ? 'Pause' : 'Resume'
   const text = paused
-    ? `The workers of ${group} receive no more jobs, and can finish those that they hold. Jobs can still be put.`
+    ? `The workers of ${group} receive no more jobs, and can finish those that they hold. Jobs can still be put.${continuingText(otherGroups)}`
     : `The workers of ${group} receive jobs again.`
   openConfirmation(
     `${button} ${queue}`,
@@ -64,7 +76,8 @@ export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean)
     {
       cliArgs: queueCliArgs('remove', target, [id]),
       submitLabel: 'Remove job',
-      onSubmit: () => callApi('removeJob', { queue, group, id }),
+      onSubmit: async () =>
+        assertInTime((await callApi('removeJob', { queue, group, id })).removed, 'job has finished'),
     },
   )
 }
@@ -78,7 +91,11 @@ export function openCancel(queue: string, id: string, noun: 'schedule' | 'delaye
     {
       cliArgs: ['queue', 'remove', [queue, id]],
       submitLabel: `Cancel ${noun}`,
-      onSubmit: () => callApi('cancelJob', { queue, job: id }),
+      onSubmit: async () =>
+        assertInTime(
+          (await callApi('cancelJob', { queue, job: id })).cancelled,
+          `${noun} has become due, or was cancelled`,
+        ),
     },
   )
 }
@@ -90,7 +107,8 @@ export function openRemoveDeadLetter(queue: string, id: string): void {
     {
       cliArgs: ['queue', 'remove', [queue, id], '--dead'],
       submitLabel: 'Remove dead letter',
-      onSubmit: () => callApi('removeJob', { queue: deadLetterTopicOf(queue), id }),
+      onSubmit: async () =>
+        assertInTime((await callApi('removeJob', { queue: deadLetterTopicOf(queue), id })).removed, GONE),
     },
   )
 }
@@ -102,22 +120,26 @@ export function openRetry(queue: string, id: string): void {
     {
       cliArgs: ['queue', 'retry-dead', [queue, id]],
       submitLabel: 'Retry',
-      onSubmit: () => callApi('redriveJobs', { queue }, { ids: [id] }),
+      onSubmit: async () =>
+        assertInTime((await callApi('redriveJobs', { queue }, { ids: [id] })).redrivenCount > 0, GONE),
     },
   )
 }
 
 export function openRetryAll(queue: string, count: number): void {
   // Stop after `count` jobs. Redriven jobs may fail again meanwhile, so the dead letters might never run out.
+  let movedCount = 0
   const act = async (): Promise<void> => {
-    for (let remainingCount = count; remainingCount > 0; ) {
-      const { redrivenCount } = await callApi(
-        'redriveJobs',
-        { queue },
-        { count: Math.min(remainingCount, REDRIVE_COUNT_MAX) },
+    const fail = (reason: string): never => {
+      throw new IncompleteChange(`${movedCount} of ${count} moved. ${toSentence(reason)}`)
+    }
+    while (movedCount < count) {
+      const request = { count: Math.min(count - movedCount, REDRIVE_COUNT_MAX) }
+      const { redrivenCount } = await callApi('redriveJobs', { queue }, request).catch((error: unknown) =>
+        fail(error instanceof ApiResponseError ? error.message : 'No response: more may have moved'),
       )
-      if (redrivenCount === 0) return
-      remainingCount -= redrivenCount
+      if (redrivenCount === 0) fail('The others were retried or removed meanwhile')
+      movedCount += redrivenCount
     }
   }
   openConfirmation(

@@ -3,11 +3,11 @@ import type { Topic, WriteAnswer } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
 import { requestLine } from '../api/operations.ts'
-import { useSubjectsWithPrefix } from '../api/registry.ts'
+import { useEncodedParts } from '../api/registry.ts'
 import { mayDoOnTopic, usesExternalRegistry } from '../api/session.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
 import { newRecordText, parseNewRecord, type RecordSubjects, type TextRecord } from '../records/new-record.ts'
-import { Action, Checkbox, Field, type Preview } from './action.tsx'
+import { Action, Checkbox, Field, lossPreview, type Preview, unknownSubjectsPreview } from './action.tsx'
 
 const PARTS = ['key', 'value'] as const
 const AUTOMATIC = 'automatic'
@@ -25,7 +25,7 @@ export function ProduceRecord({ topic }: { readonly topic: Topic }) {
     headers,
     partition: partition === AUTOMATIC ? null : Number(partition),
   })
-  const { subjects, checkboxes } = useSubjectChoice(name)
+  const { subjects, checkboxes, isKnown } = useSubjectChoice(name)
   const chosen = Object.entries(subjects)
   const line = typeof record === 'string' ? new Error(record) : newRecordText(record, subjects)
   // The dialog was opened before this form was loaded.
@@ -41,8 +41,12 @@ export function ProduceRecord({ topic }: { readonly topic: Topic }) {
   }
   return (
     <Action
-      previewKey={String(line)}
-      preview={async () => previewOf(line instanceof Error ? line.message : record, subjects, topic)}
+      previewKey={`${isKnown} ${line}`}
+      preview={async () =>
+        !isKnown
+          ? unknownSubjectsPreview(name)
+          : previewOf(line instanceof Error ? line.message : record, subjects, topic)
+      }
       cliArgs={[
         'produce',
         name,
@@ -73,10 +77,10 @@ export function ProduceRecord({ topic }: { readonly topic: Topic }) {
 
 /** Offers the topic's subjects, and selects those that exist. The subjects of an external registry are not known. */
 function useSubjectChoice(topic: string) {
-  const registered = useSubjectsWithPrefix(`${topic}-`).data.value ?? []
+  const registered = useEncodedParts(topic)
   const [choices, setChoices] = useState<Readonly<Record<string, boolean>>>({})
   const isExternal = usesExternalRegistry()
-  const offered = PARTS.filter((part) => isExternal || registered.includes(`${topic}-${part}`))
+  const offered = PARTS.filter((part) => isExternal || registered?.includes(part))
   const chosen = offered.filter((part) => choices[part] ?? !isExternal)
   const checkboxes = offered.map((part) => (
     <Checkbox
@@ -87,14 +91,18 @@ function useSubjectChoice(topic: string) {
     />
   ))
   const subjects: RecordSubjects = Object.fromEntries(chosen.map((part) => [part, `${topic}-${part}`]))
-  return { subjects, checkboxes }
+  return { subjects, checkboxes, isKnown: isExternal || registered !== null }
 }
 
-function previewOf(record: TextRecord | string, subjects: RecordSubjects, { isQueue, cleanupPolicy }: Topic): Preview {
+function previewOf(
+  record: TextRecord | string,
+  subjects: RecordSubjects,
+  { name, isQueue, cleanupPolicy }: Topic,
+): Preview {
   if (typeof record === 'string') return { text: record, tone: 'bad', isSubmitDisabled: true }
   if (isQueue) return { text: 'This topic is a queue: workers receive the record as a job.', tone: 'warn' }
   if (record.value === null && cleanupPolicy.includes('compact')) {
-    return { text: 'Compaction then deletes all records with this key.', tone: 'warn' }
+    return lossPreview('Compaction then deletes all records with this key.', name)
   }
   if ((subjects.key ?? subjects.value) !== undefined) return { text: 'Appends one record, if it matches the schema.' }
   return { text: 'Appends one record. Text is stored as typed, in UTF-8.' }

@@ -27,7 +27,8 @@ export function openRegisterSchema(subject: string, base: Schema | null): void {
 }
 
 function RegisterSchema({ initialSubject, base }: { readonly initialSubject: string; readonly base: Schema | null }) {
-  const [subject, setSubject] = useState(initialSubject)
+  const [subjectText, setSubject] = useState(initialSubject)
+  const subject = subjectText.trim()
   const [schemaType, setSchemaType] = useState(base?.schemaType ?? 'AVRO')
   const [schema, setSchema] = useState(() =>
     schemaType === 'PROTOBUF' ? base!.schema : indentedJson(base?.schema ?? ''),
@@ -63,7 +64,7 @@ function RegisterSchema({ initialSubject, base }: { readonly initialSubject: str
       onSubmit={register}
     >
       <div class="form">
-        <Field label="Subject" value={subject} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
+        <Field label="Subject" value={subjectText} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
         <Field label="Type" value={schemaType} onInput={setSchemaType} options={SCHEMA_TYPES} />
         <Field label="Schema" type="multiline" rows={12} value={schema} onInput={setSchema} />
         <Field

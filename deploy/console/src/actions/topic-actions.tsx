@@ -4,11 +4,12 @@ import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
-import { formatWithUnit, toBaseUnit } from '../format/setting-values.ts'
+import { formatWithUnit, settingLoss, toBaseUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, topicPageUrl } from '../frame/router.ts'
-import { Action, Checkbox, Field, type Preview } from './action.tsx'
+import { Action, Checkbox, Field, invalidInputPreview, lossPreview, type Preview } from './action.tsx'
 
+const NEEDS_UNIT = 'Enter a duration with its unit, such as 7 d or 12 h, or -1 for no limit.'
 const DEFAULT_PARTITIONS = '3'
 /** The fewest replicas of which a majority survives a failure. */
 const FAULT_TOLERANT_FACTOR_MIN = 3
@@ -25,19 +26,20 @@ function CreateTopic() {
   const request = {
     name,
     partitionCount: Number(partitions),
-    ...(retention === '' ? {} : { settings: { 'retention.ms': retentionMs } }),
+    ...(retention === '' ? {} : { settings: { 'retention.ms': retentionMs ?? retention } }),
   }
   const preview = async (): Promise<Preview> => {
+    if (retention !== '' && retentionMs === null) return invalidInputPreview(NEEDS_UNIT)
     const { partitionCount, replicationFactor } = await callApi('createTopic', { dryRun: true }, request)
     return { text: `${counted(partitionCount, 'partition')} with ${counted(replicationFactor, 'replica')} each.` }
   }
   return (
     <Action
-      previewKey={JSON.stringify(request)}
+      previewKey={JSON.stringify([request, retentionMs])}
       preview={preview}
       cliArgs={[
         ...['topic', 'create', [name], '--partitions', partitions],
-        ...(retention === '' ? [] : ['--config', `retention.ms=${retentionMs}`]),
+        ...(retention === '' ? [] : ['--config', `retention.ms=${retentionMs ?? 'MS'}`]),
       ]}
       submitLabel="Create topic"
       onSubmit={async () => {
@@ -99,7 +101,7 @@ export function openChangeSetting(topic: string, setting: Setting): void {
   openDialog(setting.name, () => <ChangeSetting topic={topic} setting={setting} />)
 }
 
-/** Returns null if the change is not known to delete anything. */
+/** Returns null if the change is known to delete nothing now. */
 function deletionText(localBytes: number | null, remoteBytes: number | null): string | null {
   const parts = [
     ...(localBytes ? [`about ${bytesText(localBytes)} of records in all replicas together`] : []),
@@ -107,6 +109,9 @@ function deletionText(localBytes: number | null, remoteBytes: number | null): st
   ]
   const sentences = [
     ...(parts.length > 0 ? [`Deletes ${parts.join(', and ')}.`] : []),
+    ...(localBytes === null
+      ? ['It may delete records; the amount is unknown, because a broker does not respond.']
+      : []),
     ...(remoteBytes === null ? ['It may delete records in the bucket; the amount is unknown.'] : []),
   ]
   return sentences.length > 0 ? sentences.join(' ') : null
@@ -117,14 +122,17 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   const displayValue = (each: string): string => formatWithUnit(each, unit) ?? (each || 'empty')
   const [inputText, setInputText] = useState(formatWithUnit(value, unit) ?? value)
   const [isUnset, setIsUnset] = useState(false)
-  const newValue = toBaseUnit(inputText, unit)
-  const request = isUnset ? { unset: [name] } : { set: { [name]: newValue } }
+  const newValue = inputText === value ? value : toBaseUnit(inputText, unit)
+  const request = isUnset ? { unset: [name] } : { set: { [name]: newValue ?? 'VALUE' } }
   const preview = async (): Promise<Preview> => {
-    const { deletedBytes, deletedRemoteBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
     const effectiveValue = isUnset ? inherited : newValue
+    if (effectiveValue === null) return invalidInputPreview(NEEDS_UNIT)
+    const { deletedBytes, deletedRemoteBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
     if (effectiveValue === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
-    const deletion = deletionText(deletedBytes, deletedRemoteBytes)
-    if (deletion !== null) return { text: `${deletion} This cannot be undone.`, tone: 'bad', confirm: topic }
+    const loss = [settingLoss(name, value, effectiveValue), deletionText(deletedBytes, deletedRemoteBytes)]
+      .join(' ')
+      .trim()
+    if (loss !== '') return lossPreview(`${loss} This cannot be undone.`, topic)
     return {
       text: `Changes from ${displayValue(value)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
     }
@@ -134,7 +142,12 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
     <Action
       previewKey={JSON.stringify(request)}
       preview={preview}
-      cliArgs={['topic', 'alter', [topic], ...(isUnset ? ['--unset', name] : ['--config', `${name}=${newValue}`])]}
+      cliArgs={[
+        'topic',
+        'alter',
+        [topic],
+        ...(isUnset ? ['--unset', name] : ['--config', `${name}=${newValue ?? 'VALUE'}`]),
+      ]}
       submitLabel="Change setting"
       onSubmit={() => callApi('changeTopicSettings', { topic }, request)}
     >
@@ -158,6 +171,13 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   )
 }
 
+/** Asks for a confirmation if fewer replicas remain. */
+export function replicasPreview(text: string, count: number, newCount: number, name: string): Preview {
+  const risk = newCount < FAULT_TOLERANT_FACTOR_MIN ? ' One broker failure then makes a partition unavailable.' : ''
+  if (newCount >= count) return { text: text + risk, tone: risk === '' ? null : 'warn' }
+  return lossPreview(`${text} Only ${newCount} of ${counted(count, 'replica')} will remain.${risk}`, name)
+}
+
 export function openChangeReplicationFactor(topic: Topic): void {
   openDialog(`Change the replication factor of ${topic.name}`, () => <ChangeReplicationFactor topic={topic} />)
 }
@@ -170,8 +190,7 @@ function ChangeReplicationFactor({ topic }: { readonly topic: Topic }) {
     const { moves } = await callApi('changeReplicationFactor', { topic: name, dryRun: true }, request)
     if (moves.length === 0) return { text: 'No change.', isSubmitDisabled: true }
     const text = `Changes the replicas of ${counted(moves.length, 'partition')} while the topic stays online.`
-    if (request.replicationFactor >= FAULT_TOLERANT_FACTOR_MIN) return { text }
-    return { text: `${text} One broker failure then makes a partition unavailable.`, tone: 'warn' }
+    return replicasPreview(text, topic.replicationFactorMax ?? topic.replicationFactor, request.replicationFactor, name)
   }
   return (
     <Action

@@ -80,7 +80,9 @@ function readResponse(isLogin: boolean, response: Response, text: string): unkno
   const responseBody = parse(text)
   if (response.ok) {
     recordResponse(response.headers.get('date'))
-    return responseBody
+    // A proxy that compresses the response marks the tag as weak.
+    const etag = response.headers.get('etag')?.replace(/^W\//, '')
+    return etag === undefined || Array.isArray(responseBody) ? responseBody : { ...(responseBody as object), etag }
   }
   const error = errorOf(responseBody as ErrorBody | null, response.status)
   if (error === undefined) {

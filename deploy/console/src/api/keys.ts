@@ -1,5 +1,5 @@
 /** Requests for one key of a topic with a key index. */
-import type { GetKeyParameters } from '@stratalog/proto/http-api'
+import type { Record as ApiRecord, GetKeyParameters } from '@stratalog/proto/http-api'
 import { ApiResponseError } from './client.ts'
 
 /** How typed text becomes bytes. `schema` is JSON that the broker encodes. */
@@ -11,6 +11,9 @@ export interface KeyTarget {
   readonly key: string
   readonly format: Format
 }
+
+/** Unlike the offset, the entity tag differs in a topic that was created again. */
+export type TaggedRecord = ApiRecord & { readonly etag: string }
 
 export function keyParameters({ topic, key, format }: KeyTarget): GetKeyParameters {
   if (format === 'base64') return { topic, keyBase64: key }

@@ -51,3 +51,9 @@ export function useCompatibility(subject: string | null): string | null {
 export function useSubjectsWithPrefix(prefix: string): Source<readonly string[]> {
   return useRegistry(`subjects?subjectPrefix=${encodeURIComponent(prefix)}`)
 }
+
+/** Returns which parts of a topic's records have a subject; null until that is known. */
+export function useEncodedParts(topic: string): readonly ('key' | 'value')[] | null {
+  const subjects = useSubjectsWithPrefix(`${topic}-`).data.value
+  return subjects && (['key', 'value'] as const).filter((part) => subjects.includes(`${topic}-${part}`))
+}

@@ -9,7 +9,18 @@ export const sessionError: Signal<ApiError | null> = signal(null)
 
 export const session: ReadonlySignal<Session | null> = current
 
+const tabs = new BroadcastChannel('session')
+tabs.onmessage = () => location.reload()
+
+/** To be called after a login or logout, so that no data of one user remains for the next. */
+export function reloadAllTabs(): void {
+  tabs.postMessage(null)
+  location.reload()
+}
+
 export function setSession(next: Session): void {
+  const user = current.peek()?.user ?? null
+  if (user !== null && user !== next.user) location.reload()
   current.value = next
 }
 
@@ -45,6 +56,10 @@ export function mayAlterCluster(): boolean {
 
 export function mayAlterClusterConfigs(): boolean {
   return allowsChanges() && current.value!.rights.includes('alter-cluster-configs')
+}
+
+export function mayChangeSchemas(): boolean {
+  return allowsChanges() && current.value!.rights.includes('change-schemas')
 }
 
 export function mayCreateTopics(): boolean {

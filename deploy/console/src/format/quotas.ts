@@ -39,6 +39,6 @@ export function quotaValue({ key, value }: Quota): string {
 
 /** Parses a decimal number, with a size unit if the quota counts bytes. Returns null for any other text. */
 export function parseQuotaValue(key: string, text: string): number | null {
-  const digits = toBaseUnit(text, quotaUnit(key))
+  const digits = toBaseUnit(text, quotaUnit(key)) ?? ''
   return /^\d{1,16}(\.\d+)?$/.test(digits) ? Number(digits) : null
 }

@@ -1,4 +1,5 @@
 /** Formats and parses setting values with units, such as `14 d` for 1209600000. */
+import { parseDuration } from '@stratalog/proto/duration'
 
 export type SettingUnit = 'ms' | 'bytes' | null
 
@@ -31,11 +32,24 @@ export function formatWithUnit(value: string, unit: SettingUnit): string | null 
   return `${number / size} ${name}`
 }
 
-/** Converts `3 d` to `259200000`. Text without a unit is returned unchanged, and the broker validates it. */
-export function toBaseUnit(text: string, unit: SettingUnit): string {
+/** Converts `3 d` to `259200000`. Returns null for a duration without a valid unit. The broker validates other text. */
+export function toBaseUnit(text: string, unit: SettingUnit): string | null {
+  if (unit === 'ms')
+    return /^(0|-\d)$/.test(text.trim()) ? text.trim() : (parseDuration(text.toLowerCase())?.toString() ?? null)
   const parts = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text.trim())
   const name = parts?.[2]?.toLowerCase()
   const size = unitsOf(unit).find(([, each]) => name === each.toLowerCase())?.[0]
   const value = Number(parts?.[1]) * (size ?? Number.NaN)
   return Number.isSafeInteger(value) ? String(value) : text.trim()
+}
+
+/** Says what a topic loses from now on by the change of a setting; null if nothing. */
+export function settingLoss(name: string, from: string, to: string): string | null {
+  const gains = (word: string): boolean => to.includes(word) && !from.includes(word)
+  const limitOf = (value: string): number => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value))
+  if (name === 'cleanup.policy' && gains('compact')) return 'Compaction deletes all but the last record of each key.'
+  if (name === 'cleanup.policy' && gains('delete')) return 'Retention deletes old records, also the last of a key.'
+  if (name === 'flush.policy' && gains('replicated')) return 'A power loss can then lose acknowledged records.'
+  if (name === 'remote.storage.enable' && gains('false')) return 'New records get no copy in the bucket.'
+  return /^(delete\.)?retention\./.test(name) && limitOf(to) < limitOf(from) ? 'Records are deleted sooner.' : null
 }

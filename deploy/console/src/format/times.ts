@@ -70,5 +70,6 @@ export function parseTime(text: string, nowMs: number, zone: Zone): number | nul
   if (parts === null) return null
   const [, date, time = '00:00', isUtc] = parts
   const ms = Date.parse(`${date}T${time}${isUtc !== '' || zone === 'UTC' ? 'Z' : ''}`)
-  return Number.isNaN(ms) ? null : ms
+  // Date.parse takes 31 February for a day in March.
+  return Number.isNaN(ms) || !new Date(date!).toISOString().startsWith(date!) ? null : ms
 }

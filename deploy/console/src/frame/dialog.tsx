@@ -1,5 +1,5 @@
 /** The modal dialog. Only one can be open. It traps the focus, and on closing returns the focus to its opener. */
-import { signal } from '@preact/signals'
+import { type Signal, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { route } from './router.ts'
@@ -11,6 +11,9 @@ interface OpenDialog {
 }
 
 const currentDialog = signal<OpenDialog | null>(null)
+
+/** True while a change is in flight. The user cannot close the dialog then, because it will show the outcome. */
+export const isSubmitting: Signal<boolean> = signal(false)
 
 export function openDialog(title: string, content: () => ComponentChildren, className = ''): void {
   currentDialog.value = { title, content, className }
@@ -44,7 +47,7 @@ export function FormButtons({
       <button type="submit" class={className} disabled={isDisabled}>
         {submit}
       </button>
-      <button type="button" onClick={closeDialog}>
+      <button type="button" disabled={isSubmitting.value} onClick={closeDialog}>
         Cancel
       </button>
     </div>
@@ -65,17 +68,19 @@ function Dialog({ title, content: Content, className }: OpenDialog) {
     }
   }, [])
   useEffect(() => {
-    if (pathWhenOpened.current !== path) closeDialog()
+    if (pathWhenOpened.current !== path && !isSubmitting.peek()) closeDialog()
   }, [path])
+  // A click on the backdrop closes a dialog only if it has no input to lose.
+  const onPointerDown = ({ target }: PointerEvent): void => {
+    if (target === dialogRef.current && dialogRef.current?.querySelector('form') === null) closeDialog()
+  }
   return (
-    // A click outside the dialog hits its backdrop and closes it, as does Escape.
-    // biome-ignore lint/a11y/useKeyWithClickEvents: the browser closes it with Escape
     <dialog
       ref={dialogRef}
       class={className}
       aria-labelledby="dialog-title"
-      onClose={closeDialog}
-      onClick={(event) => event.target === dialogRef.current && closeDialog()}
+      onClose={() => (isSubmitting.peek() ? dialogRef.current?.showModal() : closeDialog())}
+      onPointerDown={onPointerDown}
     >
       <h2 id="dialog-title">{title}</h2>
       <Content />

@@ -4,10 +4,11 @@ import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { applyAtOnce } from '../actions/change-failure.tsx'
 import { ApiResponseError, callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { now, outage, retryNow } from '../api/connection.ts'
-import { session, sessionError } from '../api/session.ts'
+import { reloadAllTabs, session, sessionError } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { timeWithSecondsText } from '../format/times.ts'
 import { PageHead, SeverityMark, StatusMessage } from '../parts/basics.tsx'
@@ -30,9 +31,11 @@ export function Frame() {
       {currentSession === null || currentSession.mustLogIn ? (
         <AnonymousLayout>{currentSession !== null && <Login />}</AnonymousLayout>
       ) : (
-        <MainLayout />
+        <>
+          <MainLayout />
+          <DialogHost />
+        </>
       )}
-      <DialogHost />
     </>
   )
 }
@@ -215,7 +218,7 @@ function Login() {
     try {
       const login = { user: String(fields.get('user')), password: String(fields.get('password')) }
       await callApi('logIn', {}, login)
-      reloadPage()
+      reloadAllTabs()
     } catch (cause) {
       if (cause instanceof ApiResponseError) setError(cause.error)
     } finally {
@@ -247,12 +250,6 @@ function Login() {
   )
 }
 
-async function logOut(): Promise<void> {
-  await callApi('logOut', {})
-  reloadPage()
-}
-
-/** Reloads the page, so that no data of one user remains for the next. */
-function reloadPage(): void {
-  location.reload()
+function logOut(): Promise<void> {
+  return applyAtOnce('You may still be logged in', callApi('logOut', {}).then(reloadAllTabs))
 }

@@ -25,6 +25,12 @@ export const brokerPageUrl = (brokerId: number): string => pageUrl(['brokers', b
 export const recordPageUrl = (topic: string, partition: number, offset: number): string =>
   pageUrl(['topics', topic, 'records', `${partition}@${offset}`])
 
+/** Adds the current query, so that a search survives the move to a record of its list and back. */
+export function withCurrentQuery(url: string, changes: Query = {}): string {
+  const { search } = new URL(pageUrl([], { ...Object.fromEntries(current.value.query), ...changes }), ROOT)
+  return url + search
+}
+
 /** Navigates to a page and focuses its heading. */
 export function navigate(address: string): void {
   if (address === location.pathname + location.search) return

@@ -1,7 +1,7 @@
 /** The access page: ACLs, users, quotas, and a permission check. */
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword } from '../actions/access-actions.tsx'
+import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword, userNameOf } from '../actions/access-actions.tsx'
 import { openRemoveQuota, openSetQuota } from '../actions/quota-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayAlterClusterConfigs } from '../api/session.ts'
@@ -79,7 +79,10 @@ function AccessCheck() {
   const [name, setName] = useState('')
   const [, operation, resourceType] = CHECKS[checkIndex]!
   const isCluster = resourceType === 'cluster'
-  const isComplete = user !== '' && (isCluster || name !== '')
+  const [host, setHost] = useState('')
+  const acls = useSource('acls', () => callApi('listAcls', {}), 15_000).data.value?.acls
+  const needsHost = acls?.some((acl) => acl.host !== '*') ?? true
+  const isComplete = user !== '' && (isCluster || name !== '') && (host !== '' || !needsHost)
   return (
     <div class="tools sentence">
       <label for="check-user">Can</label>
@@ -112,16 +115,27 @@ function AccessCheck() {
           onInput={(event) => setName(event.currentTarget.value)}
         />
       )}
+      {needsHost && (
+        <input
+          type="text"
+          class="short"
+          aria-label="From address"
+          placeholder="from address"
+          value={host}
+          onInput={(event) => setHost(event.currentTarget.value)}
+        />
+      )}
       ?
       <span role="status">
         {isComplete && (
           <CheckResult
             key={`${user} ${checkIndex} ${name}`}
             {...{
-              principal: `User:${user}`,
+              principal: `User:${userNameOf(user)}`,
+              ...(needsHost && { host: host.trim() }),
               operation,
               resourceType,
-              resourceName: isCluster ? 'kafka-cluster' : name,
+              resourceName: isCluster ? 'kafka-cluster' : name.trim(),
             }}
           />
         )}
@@ -132,11 +146,12 @@ function AccessCheck() {
 
 function CheckResult(request: {
   readonly principal: string
+  readonly host?: string
   readonly operation: Operation
   readonly resourceType: AclResourceType
   readonly resourceName: string
 }) {
-  const source = useSource(`access ${JSON.stringify(request)}`, () => callApi('checkAccess', request), 0)
+  const source = useSource(`access ${JSON.stringify(request)}`, () => callApi('checkAccess', request))
   const result = source.data.value
   if (result === null) return <>{source.error.value?.message}</>
   const { isAllowed, by, isEnforced } = result
@@ -173,12 +188,12 @@ function AclRow({ acl }: { readonly acl: Acl }) {
   const { principal, permission, operation, host } = acl
   return (
     <tr>
-      <td>{principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '')}</td>
+      <td class="name">{principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '')}</td>
       <td>
         {permission === 'deny' && <strong>not </strong>}
         {operation === 'all' ? 'everything' : operation}
       </td>
-      <td>{resourceText(acl)}</td>
+      <td class="name">{resourceText(acl)}</td>
       <td class="p2 dim">{host === '*' ? 'any address' : host}</td>
       <td class="num">
         {mayAlterCluster() && (

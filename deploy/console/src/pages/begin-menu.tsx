@@ -2,27 +2,29 @@
  * The menu that selects where the record list starts: the newest or oldest record, a time, an offset, or a group's
  * committed offset.
  */
+
 import { useState } from 'preact/hooks'
+import { applyAtOnce } from '../actions/change-failure.tsx'
 import { ApiResponseError, callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { parseTime } from '../format/times.ts'
 import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
-import { navigate, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
+import { navigate, recordPageUrl, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
 import { StatusMessage } from '../parts/basics.tsx'
 import { toSentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 
 const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a group’s offset…'] as const
 
-export function StartPositionMenu({ topic, partition }: { readonly topic: string; readonly partition: number }) {
+export function StartPositionMenu({ topic, partition }: { readonly topic: string; readonly partition: number | null }) {
   const choose = (choice: string): void => {
-    if (choice === CHOICES[0]) navigate(topicPageUrl(topic))
-    else if (choice === CHOICES[1]) void openOldest(topic, partition)
+    if (choice === CHOICES[0]) navigate(withCurrentQuery(topicPageUrl(topic), { before: null }))
+    else if (choice === CHOICES[1]) void applyAtOnce('Oldest record', openOldest(topic, partition))
     else if (choice === CHOICES[2])
       openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => urlForTime(topic, text))
     else if (choice === CHOICES[3]) {
-      openPrompt('Go to an offset', 'Partition@offset', `${partition}@0`, (text) => urlForOffset(topic, text))
+      openPrompt('Go to an offset', 'Partition@offset', `${partition ?? 0}@0`, (text) => urlForOffset(topic, text))
     } else void openGroupPrompt(topic)
   }
   return (
@@ -42,21 +44,26 @@ export function StartPositionMenu({ topic, partition }: { readonly topic: string
   )
 }
 
-/** Returns the URL of a partition's oldest retained record; null if there is none. */
-export async function oldestRecordUrl(topic: string, partition: number): Promise<string | null> {
-  const { records } = await callApi('readRecords', { topic, partition, from: 'earliest', limit: 1 })
-  return records[0] === undefined ? null : recordPageUrl(topic, partition, records[0].offset)
+/** Returns the URL of the oldest retained record; null if there is none. @param partition null for all. */
+export async function oldestRecordUrl(topic: string, partition: number | null): Promise<string | null> {
+  const partitions = partition === null ? (await callApi('listPartitions', { topic })).partitions : [{ partition }]
+  const firsts = partitions.map((each) =>
+    callApi('readRecords', { topic, partition: each.partition, from: 'earliest', limit: 1 }),
+  )
+  const records = (await Promise.all(firsts)).flatMap((each) => each.records)
+  const [oldest] = records.sort((a, b) => (a.timestamp ?? 0) - (b.timestamp ?? 0))
+  return oldest === undefined ? null : recordPageUrl(topic, oldest.partition, oldest.offset)
 }
 
-async function openOldest(topic: string, partition: number): Promise<void> {
-  const url = await oldestRecordUrl(topic, partition).catch(() => null)
+async function openOldest(topic: string, partition: number | null): Promise<void> {
+  const url = await oldestRecordUrl(topic, partition)
   if (url !== null) navigate(url)
 }
 
 async function urlForTime(topic: string, text: string): Promise<string> {
   const atMs = parseTime(text, currentTime(), zone.value)
   if (atMs === null) throw new Error('Enter a time like 10 min ago, 03:07 or 2027-01-14 03:07.')
-  return pageUrl(['topics', topic], { before: new Date(atMs).toISOString() })
+  return withCurrentQuery(topicPageUrl(topic), { before: new Date(atMs).toISOString() })
 }
 
 async function urlForOffset(topic: string, text: string): Promise<string> {
@@ -77,6 +84,7 @@ async function urlForGroupOffset(topic: string, group: string): Promise<string> 
   const committed = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
   const [mostLagging] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
   if (mostLagging === undefined) throw new Error(`${group} has committed no offset of this topic.`)
+  if (committed.every(({ lagRecords }) => lagRecords === 0)) throw new Error(`${group} has read all records.`)
   return recordPageUrl(topic, mostLagging.partition, mostLagging.committedOffset!)
 }
 

@@ -36,6 +36,11 @@ export function BrokerTable({ brokers }: { readonly brokers: readonly Broker[] }
   )
 }
 
+function stateText({ state, isDrained, isDecommissioning, leaderCount }: Broker): string {
+  if (state !== 'unreachable') return state === 'draining' && isDrained && leaderCount === 0 ? 'drained' : state
+  return isDecommissioning ? 'decommissioning, unreachable' : isDrained ? 'drained, unreachable' : state
+}
+
 function BrokerRow({ broker }: { readonly broker: Broker }) {
   const { brokerId, host, port, state, rack, unreachableSinceAtMs } = broker
   const isUnreachable = state === 'unreachable'
@@ -55,7 +60,7 @@ function BrokerRow({ broker }: { readonly broker: Broker }) {
         </a>
       </td>
       <td>
-        {state}
+        {stateText(broker)}
         {broker.isStandby && ', standby'}
         {isUnreachable && unreachableSinceAtMs !== null && (
           <span class="dim p2">

@@ -79,7 +79,7 @@ function summary({ brokers, partitions, tolerance }: Cluster): string {
   if (brokers.length === 1) return 'One broker: if it fails, nothing can be written or read.'
   // `fragile` counts the partitions that would lose their majority if the most critical broker failed.
   if (partitions.fragile > 0)
-    return `${counts} If one more fails, up to ${counted(partitions.fragile, 'partition')} become unavailable.`
+    return `${counts} If one more fails, up to ${counted(partitions.fragile, 'partition becomes', 'partitions become')} unavailable.`
   return tolerance ? `${counts} ${toleranceText(tolerance)}` : counts
 }
 
@@ -130,7 +130,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
 }
 
 function BrokerButtons({ broker }: { readonly broker: Broker }) {
-  const { state } = broker
+  const { state, isDrained, isDecommissioning } = broker
   return (
     <p class="buttons">
       {state === 'running' && (
@@ -138,12 +138,12 @@ function BrokerButtons({ broker }: { readonly broker: Broker }) {
           Drain…
         </button>
       )}
-      {state === 'draining' && (
+      {isDrained && !isDecommissioning && (
         <button type="button" onClick={() => openUndrain(broker)}>
           End maintenance…
         </button>
       )}
-      {state === 'decommissioning' ? (
+      {isDecommissioning ? (
         <button type="button" onClick={() => openCancelDecommission(broker)}>
           Keep broker…
         </button>
@@ -191,7 +191,8 @@ function BalanceSection() {
         {({ state, obstacle, movingCount }) => (
           <>
             <p class="sum">
-              {STATE_TEXTS[state]} {obstacle !== null && toSentence(obstacle)}{' '}
+              {(state !== 'idle' || movingCount === 0) && STATE_TEXTS[state]}{' '}
+              {obstacle !== null && toSentence(obstacle)}{' '}
               {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
             </p>
             {mayAlterCluster() && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}

@@ -29,7 +29,7 @@ const LAG_SCALE_MIN = 50
 const LAG_WARNING_MS = 600_000
 
 export function toneOfGroup({ stall, lagMs }: Group): Tone | null {
-  if (stall !== null) return 'bad'
+  if (stall !== null) return stall.isStuck ? 'bad' : 'warn'
   return (lagMs ?? 0) >= LAG_WARNING_MS ? 'warn' : null
 }
 
@@ -60,7 +60,7 @@ export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
 
 function stateOf({ group, queues: [queue], stall, state }: Group) {
   if (queue !== undefined) return <a href={queuePageUrl(queue, group)}>queue group</a>
-  return stall === null ? STATES[state] : `stuck on partition ${stall.partition}`
+  return stall === null ? STATES[state] : `${stall.isStuck ? 'stuck' : 'slow'} on partition ${stall.partition}`
 }
 
 function cellsOf(group: Group, trends: Trends) {

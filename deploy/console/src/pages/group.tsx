@@ -2,7 +2,7 @@
 
 import { formatDuration } from '@stratalog/proto/duration'
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
-import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
+import { openDeleteGroup, openResetOffsets, openSkip } from '../actions/group-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { allowsChanges } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
@@ -25,6 +25,7 @@ const COLUMNS = [
   { name: 'Lag', kind: 'num' },
   { name: 'Time lag', kind: 'num p2' },
   { name: 'Last commit', kind: 'num p2' },
+  { name: <span class="sr">Skip</span> },
 ]
 
 export function GroupPage({ group }: { readonly group: string }) {
@@ -41,12 +42,12 @@ export function GroupPage({ group }: { readonly group: string }) {
         <span class="grow" />
         {details !== null && allowsChanges() && (
           <>
-            {details.queues.length === 0 && (
-              <button type="button" onClick={() => openResetOffsets(details)}>
+            {details.queues.length === 0 && mayMove(details) && (
+              <button type="button" onClick={() => openResetOffsets(group)}>
                 Reset offsets…
               </button>
             )}
-            {details.members.length + details.workerCount === 0 && (
+            {details.members.length + details.workerCount === 0 && details.rights.includes('delete') && (
               <button type="button" class="danger" onClick={() => openDeleteGroup(details)}>
                 Delete…
               </button>
@@ -71,6 +72,10 @@ export function GroupPage({ group }: { readonly group: string }) {
   )
 }
 
+function mayMove({ rights }: GroupDetails): boolean {
+  return allowsChanges() && rights.includes('read')
+}
+
 /** Links to the queues of a queue group. Such a group has workers and jobs, which the queue pages show. */
 function QueueLinks({ details: { group, queues, workerCount } }: { readonly details: GroupDetails }) {
   return (
@@ -93,7 +98,7 @@ function GroupStatus({ details, isStale }: { readonly details: GroupDetails; rea
     return (
       <ol class="problems">
         {stalls.map((stall) => (
-          <StallItem key={`${stall.topic} ${stall.partition}`} stall={stall} details={details} />
+          <StallItem key={`${stall.topic} ${stall.partition} ${stall.cause}`} stall={stall} details={details} />
         ))}
       </ol>
     )
@@ -109,7 +114,7 @@ function GroupStatus({ details, isStale }: { readonly details: GroupDetails; rea
       ) : (
         <p class="sum">
           {counted(members.length, 'member')}, {scope}
-          {reasons.length === 0 && !isStale && (state === 'stable' ? ': all make progress.' : ': rebalancing.')}
+          {reasons.length === 0 && !isStale && (state === 'stable' ? ': none is stuck.' : ': rebalancing.')}
         </p>
       )}
       {members.length > 0 &&
@@ -123,26 +128,35 @@ function GroupStatus({ details, isStale }: { readonly details: GroupDetails; rea
 }
 
 function StallItem({ stall, details }: { readonly stall: Stall; readonly details: GroupDetails }) {
-  const { memberId, topic, partition, offset, sinceAtMs } = stall
-  const { partitions, stalls } = details
-  const otherPartitionCount = partitions.length - stalls.length
+  const { cause, isStuck, memberId, transaction, topic, partition, offset, sinceAtMs } = stall
   const name = nameOf(details.members.find((member) => member.memberId === memberId) ?? null, memberId)
-  const links = [
-    <a href={recordPageUrl(topic, partition, offset)}>Open the record</a>,
-    allowsChanges() && (
-      <button type="button" class="quiet" onClick={() => openResetOffsets(details, 'skip')}>
-        Skip it…
-      </button>
+  const links =
+    transaction === undefined
+      ? [
+          <a href={recordPageUrl(topic, partition, offset)}>Open the record</a>,
+          mayMove(details) && (
+            <button type="button" class="quiet" onClick={() => openSkip(details.group, stall)}>
+              Skip it…
+            </button>
+          ),
+        ]
+      : [<a href={pageUrl(['transactions', transaction])}>Open the transaction</a>]
+  const subjects = {
+    record: (
+      <>
+        <code>{name}</code> has been processing
+      </>
     ),
-  ]
+    'no-progress': 'The group has members, but has stayed at',
+    transaction: `The open transaction ${transaction} has held back the records from`,
+  }
+  const title = `${isStuck ? 'Stuck' : 'Slow'} on partition ${partition} of ${topic}`
   return (
-    <ProblemItem tone="bad" title={`Stuck on partition ${partition} of ${topic}`} sinceAtMs={sinceAtMs} links={links}>
+    <ProblemItem tone={isStuck ? 'bad' : 'warn'} title={title} sinceAtMs={sinceAtMs} links={links}>
       <p>
-        <code>{name}</code> has been processing offset <span class="num">{integerText(offset)}</span> since{' '}
-        <Time atMs={sinceAtMs} />. It still sends heartbeats
-        {otherPartitionCount > 0 &&
-          `, and ${otherPartitionCount === 1 ? 'the other partition makes' : `the other ${otherPartitionCount} partitions make`} progress`}
-        . The usual cause is a record that the consumer cannot handle.
+        {subjects[cause]} offset <span class="num">{integerText(offset)}</span> since <Time atMs={sinceAtMs} />.{' '}
+        {cause === 'record' && 'The usual cause is a record that the consumer cannot handle.'}
+        {cause === 'no-progress' && 'A consumer probably cannot handle this record, or one after it.'}
       </p>
     </ProblemItem>
   )
@@ -150,7 +164,7 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
 
 function LagPlot({ history, details }: { readonly history: History | null; readonly details: GroupDetails }) {
   if (history === null || !hasValues(history.lagRecords)) return null
-  const [stall] = details.stalls
+  const stall = details.stalls.find(({ isStuck }) => isStuck)
   return (
     <TimePlot
       title="Record lag, last hour"
@@ -175,7 +189,7 @@ function nameOf(member: GroupMember | null, memberId: string): string {
 }
 
 function Assignment({ details }: { readonly details: GroupDetails }) {
-  const { members, partitions, stalls } = details
+  const { members, partitions } = details
   const owners: (GroupMember | null)[] = [...members, null]
   const topics = new Set(partitions.map(({ topic }) => topic))
   const hasTopicColumn = topics.size > 1
@@ -203,7 +217,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
               key={owner?.memberId ?? ''}
               owner={owner}
               partitions={ownedPartitions}
-              stalls={stalls}
+              details={details}
               hasTopicColumn={hasTopicColumn}
             />
           )
@@ -216,12 +230,12 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
 function OwnerRows({
   owner,
   partitions,
-  stalls,
+  details,
   hasTopicColumn,
 }: {
   readonly owner: GroupMember | null
   readonly partitions: readonly GroupPartition[]
-  readonly stalls: readonly Stall[]
+  readonly details: GroupDetails
   /** Whether to show a topic column, because the group reads several topics. */
   readonly hasTopicColumn: boolean
 }) {
@@ -251,8 +265,8 @@ function OwnerRows({
   return (
     <>
       {partitions.map((partition, index) => {
-        const isStuck = stalls.some(
-          (stall) => stall.topic === partition.topic && stall.partition === partition.partition,
+        const isStuck = details.stalls.some(
+          (stall) => stall.isStuck && stall.topic === partition.topic && stall.partition === partition.partition,
         )
         return (
           <tr
@@ -261,6 +275,18 @@ function OwnerRows({
           >
             {index === 0 && head}
             <PartitionCells partition={partition} hasTopicColumn={hasTopicColumn} />
+            <td class="num">
+              {mayMove(details) && Boolean(partition.lagRecords) && (
+                <button
+                  type="button"
+                  class="quiet"
+                  aria-label={`Skip a record of ${partition.topic}-${partition.partition}`}
+                  onClick={() => openSkip(details.group, { ...partition, offset: partition.committedOffset! })}
+                >
+                  Skip…
+                </button>
+              )}
+            </td>
           </tr>
         )
       })}

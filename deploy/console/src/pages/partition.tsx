@@ -102,9 +102,11 @@ function PartitionStatus({
   readonly details: PartitionDetails
 }) {
   const sinceAtMs = leaders.at(-1)?.sinceAtMs ?? null
-  const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
-  // A majority of all replicas must be available.
-  const toleratedFailureCount = inSyncCount - (Math.floor(replicas.length / 2) + 1)
+  const inSync = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive)
+  const inSyncCount = inSync.length
+  const isVoter = ({ role }: Replica): boolean => role === 'leader' || role === 'voter'
+  // A majority of the voters must be available.
+  const toleratedFailureCount = inSync.filter(isVoter).length - (Math.floor(replicas.filter(isVoter).length / 2) + 1)
   const inSyncText =
     inSyncCount === replicas.length
       ? `All ${counted(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} in sync`
@@ -125,7 +127,7 @@ function PartitionStatus({
           .{' '}
         </>
       )}
-      {inSyncText}
+      {replicas.some(({ role }) => role === 'unknown') ? 'The state of its replicas is unknown.' : inSyncText}
       {leaderId !== null &&
         (toleratedFailureCount > 0
           ? `: ${toleratedFailureCount === 1 ? 'any one' : `any ${toleratedFailureCount}`} can fail.`

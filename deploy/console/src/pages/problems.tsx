@@ -77,9 +77,11 @@ function linksOf({ kind, place }: Problem): ComponentChildren[] {
   return links
 }
 
-function placeLinks({ topic, partition, offset, group, brokerId }: Place): ComponentChildren[] {
+function placeLinks({ topic, partition, offset, group, brokerId, transaction }: Place): ComponentChildren[] {
   const links: ComponentChildren[] = []
-  if (topic !== undefined && partition !== undefined && offset !== undefined) {
+  if (transaction !== undefined) {
+    links.push(<a href={pageUrl(['transactions', transaction])}>Open the transaction</a>)
+  } else if (topic !== undefined && partition !== undefined && offset !== undefined) {
     links.push(<a href={recordPageUrl(topic, partition, offset)}>Open the record</a>)
   } else if (topic !== undefined && partition !== undefined) {
     links.push(<a href={topicPageUrl(topic, 'partitions', partition)}>Open the partition</a>)

@@ -9,7 +9,7 @@ import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { dateTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { groupPageUrl, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
+import { groupPageUrl, pageUrl, recordPageUrl, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
 import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -44,16 +44,16 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
         </h2>
         <span class="pager">
           {previousOffset !== null && (
-            <a href={recordPageUrl(topic, partition, previousOffset)} aria-label="Record before">
+            <a href={withCurrentQuery(recordPageUrl(topic, partition, previousOffset))} aria-label="Record before">
               ←
             </a>
           )}
           {nextOffset !== null && (
-            <a href={recordPageUrl(topic, partition, nextOffset)} aria-label="Record after">
+            <a href={withCurrentQuery(recordPageUrl(topic, partition, nextOffset))} aria-label="Record after">
               →
             </a>
           )}
-          <a href={topicPageUrl(topic)}>Close</a>
+          <a href={withCurrentQuery(topicPageUrl(topic))}>Close</a>
         </span>
       </div>
       <Section source={source} rows={12}>
@@ -171,7 +171,7 @@ function RecordTime({ atMs }: { readonly atMs: number }) {
 }
 
 function isStalledAt(stall: Stall | null, topic: string, { partition, offset }: ApiRecord): boolean {
-  return stall !== null && stall.topic === topic && stall.partition === partition && stall.offset === offset
+  return stall?.cause === 'record' && stall.topic === topic && stall.partition === partition && stall.offset === offset
 }
 
 function readStatusText(hasRead: boolean, unreadCountBefore: number): string {

@@ -23,6 +23,8 @@ export interface Search extends SearchState {
   /** Continues the search for more matches, also after a stop. */
   readonly loadMore: () => void
   readonly stop: () => void
+  /** Searches again from the newest record. */
+  readonly restart: () => void
 }
 
 export interface SearchRequest {
@@ -47,17 +49,28 @@ const INITIAL_STATE: SearchState = {
 
 export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
   const [state, setState] = useState(INITIAL_STATE)
+  const [runCount, setRunCount] = useState(0)
   const run = useRef<SearchRun | null>(null)
   useEffect(() => {
-    const next = new SearchRun({ topic, filter, beforeMs }, setState)
+    const next = new SearchRun({ topic, filter, beforeMs }, (next) =>
+      // An empty result stays while it is checked again.
+      setState((shown) =>
+        next.isRunning && shown.isComplete && shown.searchedCount === 0 && filter === '' ? shown : next,
+      ),
+    )
     const timer = setTimeout(() => next.loadMore(), run.current === null ? 0 : DEBOUNCE_MS)
     run.current = next
     return () => {
       clearTimeout(timer)
       next.dispose()
     }
-  }, [topic, filter, beforeMs])
-  return { ...state, loadMore: () => run.current?.loadMore(), stop: () => run.current?.stop() }
+  }, [topic, filter, beforeMs, runCount])
+  return {
+    ...state,
+    loadMore: () => run.current?.loadMore(),
+    stop: () => run.current?.stop(),
+    restart: () => setRunCount((count) => count + 1),
+  }
 }
 
 class SearchRun {
@@ -97,7 +110,9 @@ class SearchRun {
         await this.#searchNextChunk(controller.signal)
     } catch (error) {
       if (error instanceof ApiResponseError) this.#set({ error: error.error })
-      else if (!(error instanceof UnreachableError) && !controller.signal.aborted) throw error
+      else if (error instanceof UnreachableError)
+        this.#set({ error: { code: '', message: error.message, hint: '', retriable: true } })
+      else if (!controller.signal.aborted) throw error
     }
     this.#runningSearch = null
     this.#set({ isRunning: false })
@@ -128,7 +143,8 @@ class SearchRun {
       searchedCount: this.#state.searchedCount + searchedCount,
       searchedBackToMs: searchedBackToMs ?? this.#state.searchedBackToMs,
       isComplete: cursor === null,
-      problems,
+      // A partition that has failed permanently is not searched again, so its error must stay.
+      problems: [...this.#state.problems.filter(({ retriable }) => !retriable), ...problems],
     })
   }
 

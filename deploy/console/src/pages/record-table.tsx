@@ -1,15 +1,19 @@
 /** Records as rows: their JSON fields as columns, or their values as text. */
+
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'
+import { applyAtOnce, IncompleteChange } from '../actions/change-failure.tsx'
+import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { navigate, recordPageUrl, replaceQuery, route } from '../frame/router.ts'
+import { navigate, recordPageUrl, replaceQuery, route, withCurrentQuery } from '../frame/router.ts'
 import { allColumnsOf, type Column, columnsOf } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
+import { csvOf, jsonLinesOf } from '../records/record-files.ts'
 import type { RecordPosition } from '../records/record-position.ts'
 
 interface RecordToolsProps {
@@ -40,7 +44,7 @@ export interface RecordTableProps {
 
 export function RecordTable({ topic, records, isText, openPosition, isLive }: RecordTableProps) {
   const [automatic, allColumns] = useMemo(() => {
-    const sample = isText ? [] : records.slice(0, 100).map(recordFields)
+    const sample = isText ? [] : records.map(recordFields)
     return [columnsOf(sample), allColumnsOf(sample)]
   }, [records, isText])
   const chosen = chosenPaths()?.flatMap((path) => allColumns.find((column) => column.path === path) ?? [])
@@ -128,7 +132,7 @@ function RecordRow({
   readonly isNew: boolean
 }) {
   const { partition, offset, timestamp } = record
-  const recordUrl = recordPageUrl(topic, partition, offset)
+  const recordUrl = withCurrentQuery(recordPageUrl(topic, partition, offset))
   const fields = columns.length === 0 ? null : recordFields(record)
   const openRecord = (event: MouseEvent): void => {
     if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(recordUrl)
@@ -150,21 +154,21 @@ function RecordRow({
       <td class="p2 key">
         <code>{keyText(record)}</code>
       </td>
-      {columns.map(({ path, kind }, index) => {
-        const field = fields?.get(path)
-        const isTypeMismatch =
-          fields !== null && (field === undefined || (field.kind !== kind && field.kind !== 'null'))
-        const text = field === undefined ? UNKNOWN : printableText(field.text.slice(0, TEXT_LENGTH_MAX))
-        return (
-          <td key={path} class={`${fieldClass(kind, index)}${isTypeMismatch ? ' odd' : ''}`}>
-            {field?.kind === 'string' && !isTypeMismatch
-              ? printableText(stringOf(field.text).slice(0, TEXT_LENGTH_MAX))
-              : text}
-          </td>
-        )
-      })}
-      {columns.length === 0 ? (
-        <td class="value">
+      {fields !== null &&
+        columns.map(({ path, kind }, index) => {
+          const field = fields.get(path)
+          const isTypeMismatch = field === undefined || (field.kind !== kind && field.kind !== 'null')
+          const text = field === undefined ? UNKNOWN : printableText(field.text.slice(0, TEXT_LENGTH_MAX))
+          return (
+            <td key={path} class={`${fieldClass(kind, index)}${isTypeMismatch ? ' odd' : ''}`}>
+              {field?.kind === 'string' && !isTypeMismatch
+                ? printableText(stringOf(field.text).slice(0, TEXT_LENGTH_MAX))
+                : text}
+            </td>
+          )
+        })}
+      {fields === null ? (
+        <td class="value" colSpan={columns.length + 1}>
           <code>{valueText(record)}</code>
         </td>
       ) : (
@@ -181,7 +185,7 @@ export function keyText({ key, keyBase64 }: ApiRecord): string {
 
 function valueText({ value, valueBase64 }: ApiRecord): string {
   if (valueBase64 !== undefined) return `base64 ${valueBase64.slice(0, TEXT_LENGTH_MAX)}`
-  return value === null || value === undefined ? 'null' : printableText(value.slice(0, TEXT_LENGTH_MAX))
+  return value === null || value === undefined ? 'tombstone' : printableText(value.slice(0, TEXT_LENGTH_MAX))
 }
 
 /** The paths that the address chooses; null for the automatic choice. */
@@ -209,17 +213,38 @@ function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) 
           ))}
         </details>
       )}
-      <button type="button" class="quiet" disabled={records.length === 0} onClick={() => download(topic, records)}>
-        {`Download the ${counted(records.length, 'listed record')}`}
-      </button>
+      {(['jsonl', 'csv'] as const).map((format) => (
+        <button
+          key={format}
+          type="button"
+          class="quiet"
+          disabled={records.length === 0}
+          onClick={() => applyAtOnce('The download has failed', download(topic, records, format, shown))}
+        >
+          {format === 'csv' ? 'As CSV' : `Download the ${counted(records.length, 'listed record')}`}
+        </button>
+      ))}
     </div>
   )
 }
 
-/** A long value is truncated in a list, and its record then has `valueBytes`. */
-function download(topic: string, records: readonly ApiRecord[]): void {
-  const lines = records.map((record) => `${JSON.stringify(record)}\n`)
-  const href = URL.createObjectURL(new Blob(lines, { type: 'application/x-ndjson' }))
-  Object.assign(document.createElement('a'), { href, download: `${topic}.jsonl` }).click()
+async function download(
+  topic: string,
+  listed: readonly ApiRecord[],
+  format: 'jsonl' | 'csv',
+  shown: readonly string[],
+): Promise<void> {
+  const records: ApiRecord[] = []
+  for (const record of listed) records.push(record.valueBytes === undefined ? record : await wholeRecord(topic, record))
+  const text = format === 'csv' ? csvOf(records, shown) : jsonLinesOf(records, chosenPaths())
+  const href = URL.createObjectURL(new Blob([text]))
+  Object.assign(document.createElement('a'), { href, download: `${topic}.${format}` }).click()
   setTimeout(() => URL.revokeObjectURL(href), 60_000)
+}
+
+/** A list has only the start of a long value. */
+async function wholeRecord(topic: string, { partition, offset }: ApiRecord): Promise<ApiRecord> {
+  const { records } = await callApi('readRecords', { topic, partition, from: String(offset), limit: 1, decode: 'text' })
+  if (records[0]?.offset === offset) return records[0]
+  throw new IncompleteChange(`The record ${partition}@${offset} has been deleted since it was listed.`)
 }

@@ -37,6 +37,9 @@ export function RecordValue({
     ...((record.valueSchemaId ?? record.valueSchemaGuid) === undefined ? [['bytes', 'Bytes'] as const] : []),
   ]
   const [viewMode, setViewMode] = useState(viewModes[0]![0])
+  const size =
+    viewMode === 'bytes' ? new Blob([value ?? '']).size || (valueBase64?.length ?? 0) * 0.75 : (value?.length ?? 0)
+  const isTruncated = valueBytes !== undefined || size > SHOWN_BYTES_MAX
   const isNull = value === null && valueBase64 === undefined
   return (
     <>
@@ -63,8 +66,10 @@ export function RecordValue({
           {viewMode === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}
         </section>
       )}
-      {valueBytes !== undefined && (
-        <p class="dim">The value is truncated. Download it to see all {bytesText(valueBytes)}.</p>
+      {isTruncated && (
+        <p class="dim">
+          The value is truncated. Download it to see all {valueBytes === undefined ? 'of it' : bytesText(valueBytes)}.
+        </p>
       )}
     </>
   )

@@ -1,14 +1,14 @@
 /** The records of a topic: the newest, those that match a filter, those around one record, or a live tail. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerText, percent } from '../format/numbers.ts'
 import { dayText, isSameDay, minuteText, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { route as address, replaceQuery, topicPageUrl } from '../frame/router.ts'
+import { route as address, replaceQuery, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section, toSentence } from '../parts/section.tsx'
@@ -22,6 +22,7 @@ import { RecordPanel } from './record-panel.tsx'
 import { type Search, useSearch } from './record-search.ts'
 import { RecordTable } from './record-table.tsx'
 
+const EMPTY_POLL_MS = 3000
 const BUCKET_COUNT = 168
 const HEIGHT = 44
 const BAR_HEIGHT = 26
@@ -63,7 +64,7 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
             value={filterText()}
             onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
           />
-          <StartPositionMenu topic={topic} partition={partition ?? 0} />
+          <StartPositionMenu topic={topic} partition={partition} />
           <PartitionMenu count={partitionCount ?? 1} partition={partition} />
           <button type="button" id="live" aria-pressed={isLive} onClick={() => setIsLive(!isLive)}>
             <span class="dot" />
@@ -72,7 +73,7 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
         </div>
         {isLive ? (
           <LiveList topic={topic} isTextView={isTextView} openPosition={openPosition} />
-        ) : openPosition !== null && filterText() === '' ? (
+        ) : openPosition !== null && !hasSearch() ? (
           <NeighbourList topic={topic} isTextView={isTextView} openPosition={openPosition} />
         ) : (
           <SearchResultList topic={topic} isTextView={isTextView} openPosition={openPosition} />
@@ -83,6 +84,11 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
       )}
     </div>
   )
+}
+
+/** Whether the list is more than the newest records, and stays while one of them is open. */
+function hasSearch(): boolean {
+  return ['q', 'before', 'more'].some((name) => address.value.query.has(name))
 }
 
 function PartitionMenu({ count, partition }: { readonly count: number; readonly partition: number | null }) {
@@ -134,12 +140,27 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   const search = useSearch({ topic, filter, beforeMs })
   const { records, isRunning, isComplete, error, problems } = search
   const isEmpty = isComplete && filter === '' && beforeMs === null && records.length + problems.length === 0
+  useEffect(() => {
+    if (!isEmpty) return
+    const timer = setInterval(search.restart, EMPTY_POLL_MS)
+    return () => clearInterval(timer)
+  }, [isEmpty])
   if (isEmpty) return <NoRecords topic={topic} />
+  const showOlder = (): void => {
+    replaceQuery({ more: 'true' })
+    search.loadMore()
+  }
   return (
     <>
       {openPosition === null && <ActivityHistogram topic={topic} />}
       <ListHead isTextView={isTextView}>
-        {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
+        {beforeMs !== null && (
+          <>
+            Only records before {shortTime(beforeMs, currentTime(), zone.value)}.{' '}
+            <a href={withCurrentQuery(topicPageUrl(topic), { before: null })}>Show newest</a>{' '}
+          </>
+        )}
+        {filter === '' ? <NewestText /> : <SearchText search={search} isLimited={beforeMs !== null} />}
       </ListHead>
       <ErrorList errors={error === null ? problems : [error, ...problems]} />
       {search.warnings.map((warning) => (
@@ -150,10 +171,10 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
       {(records.length > 0 || isRunning) && (
         <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
       )}
-      {filter === '' && records.length > 0 && !isComplete && (
+      {filter === '' && (records.length > 0 || error !== null) && !isComplete && (
         <p class="more">
-          <button type="button" onClick={search.loadMore} disabled={isRunning}>
-            Show older records
+          <button type="button" onClick={showOlder} disabled={isRunning}>
+            {error === null ? 'Show older records' : 'Try again'}
           </button>
         </p>
       )}
@@ -161,28 +182,21 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   )
 }
 
-function NewestText({ beforeMs, topic }: { readonly beforeMs: number | null; readonly topic: string }) {
+function NewestText() {
   return (
     <>
-      {beforeMs === null
-        ? 'Newest first, all partitions. '
-        : `Before ${shortTime(beforeMs, currentTime(), zone.value)}, newest first. `}
-      {beforeMs === null ? (
-        <span class="dim">Order is guaranteed only within a partition.</span>
-      ) : (
-        <a href={topicPageUrl(topic)}>Show newest</a>
-      )}
+      Newest first, all partitions. <span class="dim">Order is guaranteed only within a partition.</span>
     </>
   )
 }
 
 /** Shows how much was searched, so that the end of a search is not mistaken for the end of the log. */
-function SearchText({ search }: { readonly search: Search }) {
+function SearchText({ search, isLimited }: { readonly search: Search; readonly isLimited: boolean }) {
   const { records, searchedCount, searchedBackToMs, isRunning, isComplete, problems } = search
   return (
     <>
       {`${integerText(records.length)} found${records.length === 0 ? '' : ', newest first'}. Searched `}
-      {isComplete && problems.length === 0 && 'all '}
+      {isComplete && !isLimited && problems.length === 0 && 'all '}
       {counted(searchedCount, 'record')}
       {!isComplete && searchedBackToMs !== null && ` back to ${shortTime(searchedBackToMs, currentTime(), zone.value)}`}
       {'. '}
@@ -259,7 +273,7 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
     )
   }
   // `share` is the fraction of the records that is shown. It is below 1 while the live tail is sampled.
-  const { records, waitingCount, share, isConnected, error, resume } = useLiveRecords(
+  const { records, waitingCount, share, hasGap, isConnected, error, resume } = useLiveRecords(
     topic,
     filterText(),
     true,
@@ -285,7 +299,8 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
         {!isPaused && error === null && !isConnected && 'Connecting. Records written meanwhile are not shown here.'}
         {!isPaused && error === null && isConnected && (
           <>
-            {share >= 1 ? 'Live, all records. ' : `Live, a sample of ${percent(share)} % of the records. `}
+            {share < 1 && `Live, a sample of ${percent(share)} % of the records. `}
+            {share >= 1 && (hasGap ? 'Live, but some earlier records may be missing. ' : 'Live, all records. ')}
             <span class="dim">Pauses while a row has the focus or you scroll.</span>
           </>
         )}

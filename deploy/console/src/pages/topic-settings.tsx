@@ -62,7 +62,7 @@ function SettingRow({
   const valueWithUnit = formatWithUnit(value, unit)
   return (
     <tr>
-      <td>
+      <td class="name">
         <code>{name}</code>
       </td>
       <td class="num">

@@ -1,11 +1,12 @@
 /** The page of a topic: a summary, and tabs for its records, keys, partitions, consumer groups, schemas and settings. */
 
 import { formatDuration } from '@stratalog/proto/duration'
-import type { Partition, Topic } from '@stratalog/proto/http-api'
+import type { ApiError, Partition, Topic } from '@stratalog/proto/http-api'
+import { openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openAddPartitions, openChangeReplicationFactor } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
-import { mayAlterCluster, mayDoOnTopic, seesAllGroups } from '../api/session.ts'
+import { allowsChanges, mayAlterCluster, mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, perSecond, UNKNOWN } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
@@ -71,7 +72,7 @@ export function TopicPage({
         )}
       </PageHead>
       {error !== null && topic === null ? (
-        <ErrorMessage error={error} />
+        <MissingTopic name={name} error={error} />
       ) : (
         <>
           <nav class="tabs" aria-label="Topic">
@@ -262,17 +263,21 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
   const unreachableIds = new Set(
     cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId),
   )
-  const leaderlessCount = partitions.filter(({ problems }) => problems.includes('leaderless')).length
+  const leaderless = partitions.filter(({ problems }) => problems.includes('leaderless'))
+  const leaderlessCount = leaderless.length
   const underReplicated = partitions.filter(({ problems }) => problems.includes('under-replicated'))
   const causingBrokerIds = [...unreachableIds].filter((id) =>
-    underReplicated.some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)),
+    [...leaderless, ...underReplicated].some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)),
   )
   if (leaderlessCount === 0 && underReplicated.length === 0) return null
   return (
     <p class="note">
       <SeverityMark tone={leaderlessCount > 0 ? 'bad' : 'warn'} />
       {leaderlessCount > 0
-        ? `${leaderlessCount} of ${counted(partitions.length, 'partition')} cannot be written or read`
+        ? `${leaderlessCount} of ${counted(partitions.length, 'partition')} cannot be written or read (${leaderless
+            .slice(0, 10)
+            .map(({ partition }) => partition)
+            .join(', ')}${leaderlessCount > 10 ? ', …' : ''})`
         : `${underReplicated.length} of ${counted(partitions.length, 'partition')} ${underReplicated.length === 1 ? 'has' : 'have'} fewer replicas in sync than there should be`}
       {causingBrokerIds.length > 0 && ', because '}
       {causingBrokerIds.map((id, index) => (
@@ -339,5 +344,21 @@ function PartitionRow({
         <PerSecond value={each.recordsInPerSecond} />
       </td>
     </tr>
+  )
+}
+
+function MissingTopic({ name, error }: { readonly name: string; readonly error: ApiError }) {
+  const { data } = useSource('deleted topics', () => callApi('listDeletedTopics', {}))
+  const deleted = data.value?.topics.find((each) => each.name === name)
+  if (deleted === undefined || error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') return <ErrorMessage error={error} />
+  return (
+    <p class="sum">
+      This topic was deleted, and its records can still be brought back.{' '}
+      {allowsChanges() && deleted.rights.includes('delete') && (
+        <button type="button" onClick={() => openUndeleteTopic(deleted)}>
+          Undelete…
+        </button>
+      )}
+    </p>
   )
 }

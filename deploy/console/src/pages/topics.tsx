@@ -147,10 +147,11 @@ function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonl
 }
 
 function cellsOf(topic: Topic, trends: Trends) {
-  const { name, partitionCount, recordsInPerSecond, hasProblem } = topic
+  const { name, partitionCount, recordsInPerSecond, hasProblem, isLeaderless } = topic
   return [
     <>
-      {hasProblem && <SeverityMark tone="warn" label="A partition has a problem" />}
+      {isLeaderless && <SeverityMark tone="bad" label="A partition is unavailable" />}
+      {hasProblem && !isLeaderless && <SeverityMark tone="warn" label="A partition has a problem" />}
       <a href={topicPageUrl(name)}>{name}</a>
     </>,
     integerText(partitionCount),

@@ -1,9 +1,11 @@
 /** The transactions that may block consumers, and the partitions and groups of one of them. */
+
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
+import { printableText } from '../format/printable-text.ts'
 import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Duration, PageHead, Pairs, SectionHead } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
@@ -13,7 +15,7 @@ const COLUMNS = [
   { name: 'Transaction' },
   { name: 'State' },
   { name: 'Age', kind: 'num' },
-  { name: 'Partitions', kind: 'num p2' },
+  { name: 'Topics' },
   { name: 'Groups', kind: 'num p2' },
 ]
 const DELETED_TOPIC = 'a deleted topic'
@@ -52,7 +54,7 @@ function TransactionTable({ list: { transactions, errors } }: { readonly list: T
                 <td class="num">
                   <Duration ms={transaction.ageMs} />
                 </td>
-                <td class="num p2">{transaction.partitions.length}</td>
+                <td class="name">{topicsOf(transaction).join(', ')}</td>
                 <td class="num p2">{transaction.groups.length}</td>
               </tr>
             )
@@ -61,6 +63,10 @@ function TransactionTable({ list: { transactions, errors } }: { readonly list: T
       )}
     </>
   )
+}
+
+function topicsOf({ partitions }: Transaction): string[] {
+  return [...new Set(partitions.map(({ topic }) => topic ?? DELETED_TOPIC))]
 }
 
 function TransactionPanel({ name, list }: { readonly name: string; readonly list: TransactionList }) {
@@ -80,7 +86,9 @@ function TransactionPanel({ name, list }: { readonly name: string; readonly list
 }
 
 function TransactionDetails({ transaction }: { readonly transaction: Transaction }) {
-  const { state, partitions, groups } = transaction
+  const { state, transactionalId, partitions, groups } = transaction
+  const allGroups = useSource('groups', () => callApi('listGroups', {})).data.value?.groups ?? []
+  const readers = allGroups.filter(({ topics }) => topicsOf(transaction).some((topic) => topics.includes(topic)))
   return (
     <>
       <p>
@@ -91,6 +99,7 @@ function TransactionDetails({ transaction }: { readonly transaction: Transaction
       <Pairs
         title="Participants"
         pairs={[
+          ...(transactionalId === undefined ? [] : [['transactional id', printableText(transactionalId)] as const]),
           ...partitions.map(
             ({ topic, partition }) =>
               [
@@ -99,6 +108,7 @@ function TransactionDetails({ transaction }: { readonly transaction: Transaction
               ] as const,
           ),
           ...groups.map((group) => ['group', <a href={groupPageUrl(group)}>{group}</a>] as const),
+          ...readers.map(({ group }) => ['holds back group', <a href={groupPageUrl(group)}>{group}</a>] as const),
         ]}
       />
       {state === 'open' && mayAlterCluster() && (

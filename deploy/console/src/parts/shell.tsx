@@ -1,6 +1,8 @@
 /** Shows the CLI command that is equivalent to a page, with this cluster's address. */
+
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
+import { session } from '../api/session.ts'
 import { type CommandWords, commandLine } from '../format/command-line.ts'
 import { Command } from './basics.tsx'
 
@@ -12,7 +14,11 @@ interface CliCommandProps {
 
 export function CliCommand({ words, input }: CliCommandProps) {
   const { data } = useCluster()
-  const command = commandLine(words, bootstrapOf(data.value))
+  const user = session.value?.user
+  const command = commandLine(
+    [...words, ...(user ? ['--login', user, '--password-file', 'FILE'] : [])],
+    bootstrapOf(data.value),
+  )
   if (input === undefined) return <Command text={command} />
   // The `echo` of some shells interprets backslashes.
   const print = input.includes('\\') ? "printf '%s\\n'" : 'echo'

@@ -62,7 +62,7 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
 
 /** Returns a column for every field of the records. */
 export function allColumnsOf(records: readonly (Fields | null)[]): Column[] {
-  const objects = records.slice(0, SAMPLE_SIZE).filter((fields) => fields !== null)
+  const objects = records.filter((fields) => fields !== null)
   const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))
   return [...paths].slice(0, CHOICES_MAX).map((path) => ({ path, kind: fieldStatistics(path, objects).kind }))
 }

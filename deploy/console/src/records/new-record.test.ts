@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseNewRecord } from './new-record.ts'
+import { parseNewRecord, withLineEndsOf } from './new-record.ts'
 
 const EMPTY = { key: '', value: '', headers: '', partition: null }
 
@@ -21,4 +21,10 @@ test('a header without a name or an equals sign is rejected with its line number
   for (const headers of ['a=1\nb', 'a=1\n=2']) {
     assert.equal(parseNewRecord({ ...EMPTY, headers }), 'Line 2 of Headers must be NAME=VALUE.')
   }
+})
+
+test('an edit keeps the line ends of the stored text', () => {
+  assert.equal(withLineEndsOf('a\r\nb\nc\r\n', 'a\nB\nc\n'), 'a\r\nB\nc\r\n')
+  assert.equal(withLineEndsOf('a\r\nb', 'a\nb\nc'), 'a\r\nb\r\nc')
+  assert.equal(withLineEndsOf('', 'a\nb'), 'a\nb')
 })

@@ -1,5 +1,7 @@
 /** Builds a record from the inputs of the produce dialog. */
 
+const LINE_END = /\r\n?|\n/g
+
 export interface RecordInputs {
   /** Empty = no key. */
   readonly key: string
@@ -61,4 +63,14 @@ export function newRecordText(record: TextRecord, subjects: RecordSubjects): str
     members.push(`"${name}":${content.replace(/\s*[\r\n]\s*/g, ' ')}`)
   }
   return `{${members.join(',')}}`
+}
+
+/** A text area turns every line end into LF. Restores those of the stored text, counting from both of its ends. */
+export function withLineEndsOf(stored: string, edited: string): string {
+  const [before, after] = [stored.split(LINE_END), edited.split(LINE_END)]
+  const ends = stored.match(LINE_END) ?? ['\n']
+  const firstChange = after.findIndex((line, index) => line !== before[index])
+  const endAt = (index: number): string =>
+    ends[firstChange < 0 || index < firstChange ? index : index + before.length - after.length] ?? ends[0]
+  return after.reduce((text, line, index) => text + endAt(index - 1) + line)
 }

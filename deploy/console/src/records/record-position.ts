@@ -37,5 +37,7 @@ export function withPartition(filter: string, partition: number | null): string 
 
 /** Returns a filter term that finds records with exactly this key. */
 export function keyTerm(key: string): string {
-  return /[\s"*\\]/.test(key) ? `key="${key.replace(/["\\]/g, '\\$&')}"` : `key=${key}`
+  return !/^\w[\w.:@/-]*$/.test(key) || /^(true|false|null|none)$/i.test(key)
+    ? `key="${key.replace(/["\\]/g, '\\$&')}"`
+    : `key=${key}`
 }

@@ -1,9 +1,11 @@
 /** The Keys tab of a topic: the progress of its index, and the form that looks up a key. */
+
 import type { Record as ApiRecord, KeyIndexPartition, Topic } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { openDeleteKey, openUpdateKey } from '../../actions/key-actions.tsx'
 import { callApi, urlOf } from '../../api/client.ts'
 import { FORMATS, type KeyTarget, keyParameters, onError } from '../../api/keys.ts'
+import { useEncodedParts } from '../../api/registry.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
 import { refreshAll, useSource } from '../../api/source.ts'
 import { counted, percent, UNKNOWN } from '../../format/numbers.ts'
@@ -60,11 +62,12 @@ export function TopicKeys({ topic, topicInfo }: TabProps) {
 function KeyLookup({ topic, topicInfo }: TabProps) {
   const { query } = route.value
   const key = query.get('key') ?? ''
-  const format = FORMATS.find((each) => each === query.get('format')) ?? 'text'
+  const hasSubject = useEncodedParts(topic)?.includes('key')
+  const format = FORMATS.find((each) => each === query.get('format')) ?? (hasSubject ? 'schema' : 'text')
   // The URL of the empty key has only a format.
   const hasKey = query.has('key') || query.has('format')
   const [input, setInput] = useState({ key, format })
-  useEffect(() => setInput({ key, format }), [key, format])
+  useEffect(() => setInput((typed) => ({ key: hasKey ? key : typed.key, format })), [key, format])
   const onSubmit = (event: SubmitEvent): void => {
     event.preventDefault()
     replaceQuery(input)
@@ -127,7 +130,8 @@ function IndexProgress({ partitions }: { readonly partitions: readonly KeyIndexP
 /** The current record of a key, and its history. */
 function KeyDetails({ target, topicInfo }: { readonly target: KeyTarget; readonly topicInfo: Topic | null }) {
   const source = useSource(`key ${JSON.stringify(target)}`, () =>
-    callApi('getKey', { ...keyParameters(target), decode: 'text' }).catch(
+    callApi('getKey', { ...keyParameters(target), decode: 'text' }).then(
+      (found) => ({ record: { ...found.record, etag: (found as { etag?: string }).etag! } }),
       onError('RESOURCE_NOT_FOUND', { record: null }),
     ),
   )

@@ -88,6 +88,9 @@ export function DeadLetter({
       <span>
         failed <Age atMs={putAtMs} /> ago
       </span>
+      {deadLetterHeader('offset') !== '' && (
+        <span>was {printableText(`${deadLetterHeader('partition')}@${deadLetterHeader('offset')}`)}</span>
+      )}
       {deadLetterHeader('attempts') !== '' && <span>{counted(Number(deadLetterHeader('attempts')), 'attempt')}</span>}
       {deadLetterHeader('group') !== '' && <span>group {printableText(deadLetterHeader('group'))}</span>}
     </>

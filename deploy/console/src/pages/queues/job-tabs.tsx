@@ -131,7 +131,7 @@ function Lookup({
   useEffect(() => setText(id), [id])
   const onSubmit = (event: SubmitEvent): void => {
     event.preventDefault()
-    replaceQuery({ id: text })
+    replaceQuery({ id: text.trim() })
   }
   return (
     <>

@@ -1,7 +1,7 @@
 /** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
 import type { QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
-import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
+import { continuingText, openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
 import { isRestricted, mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
@@ -44,6 +44,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
   const topicError = topicSource.error.value
   const state = source.data.value
   const target: QueueTarget = { queue, group, topic }
+  const otherGroups = summary?.groups.flatMap((each) => (each.group === group ? [] : each.group)) ?? []
   return (
     <>
       <PageHead title={queue} breadcrumb={<a href={pageUrl(['queues'])}>Queues</a>}>
@@ -51,7 +52,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
         <span class="grow" />
         <GroupSelector target={target} tab={tab} summary={summary} />
         {state !== null && mayDoOnTopic(topic, 'read') && (
-          <button type="button" onClick={() => openPause(target, !state.controls.paused)}>
+          <button type="button" onClick={() => openPause(target, !state.controls.paused, otherGroups)}>
             {state.controls.paused ? 'Resume…' : 'Pause…'}
           </button>
         )}
@@ -64,7 +65,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
             <>
               {data.controls.paused && (
                 <StatusMessage tone="warn">
-                  Paused: the workers of {group} receive no jobs. Jobs can still be put.
+                  Paused: the workers of {group} receive no jobs. Jobs can still be put.{continuingText(otherGroups)}
                 </StatusMessage>
               )}
               <Tabs state={data} tab={tab} />

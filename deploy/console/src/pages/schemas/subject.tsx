@@ -3,7 +3,7 @@
 import { indentedJson } from '@stratalog/proto/json-text'
 import { openDeleteSchema, openRegisterSchema, openSetCompatibility } from '../../actions/schema-actions.tsx'
 import { type Schema, type SubjectVersion, subjectPath, useCompatibility, useRegistry } from '../../api/registry.ts'
-import { allowsChanges } from '../../api/session.ts'
+import { mayChangeSchemas } from '../../api/session.ts'
 import { printableLines, printableText } from '../../format/printable-text.ts'
 import { pageUrl, route } from '../../frame/router.ts'
 import { CopyButton, PageHead, Pairs, SectionHead } from '../../parts/basics.tsx'
@@ -22,7 +22,7 @@ export function SubjectPage({ subject }: { readonly subject: string }) {
       <PageHead title={printableText(subject)} breadcrumb={<Breadcrumb />}>
         {level !== null && <p class="sum">Compatibility: {level}</p>}
         <span class="grow" />
-        {allowsChanges() && versions !== null && level !== null && (
+        {mayChangeSchemas() && versions !== null && level !== null && (
           <>
             <button type="button" onClick={() => openSetCompatibility(subject, level)}>
               Change compatibility…
@@ -61,7 +61,7 @@ function Versions({ subject, numbers }: { readonly subject: string; readonly num
           <>
             <SectionHead title={`Version ${version}, schema id ${found.id}`}>
               <span class="grow" />
-              {allowsChanges() && (
+              {mayChangeSchemas() && (
                 <>
                   <button type="button" onClick={() => openRegisterSchema(subject, found)}>
                     New version…

@@ -7,7 +7,7 @@ import {
   useRegistry,
   useSubjectsWithPrefix,
 } from '../../api/registry.ts'
-import { allowsChanges, isRestricted, mayAlterClusterConfigs, usesExternalRegistry } from '../../api/session.ts'
+import { isRestricted, mayAlterClusterConfigs, mayChangeSchemas, usesExternalRegistry } from '../../api/session.ts'
 import { integerText, UNKNOWN } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { pageUrl, replaceQuery, route } from '../../frame/router.ts'
@@ -83,7 +83,7 @@ export function TopicSubjects({ topic }: { readonly topic: string }) {
 }
 
 function RegisterButton({ subject }: { readonly subject: string }) {
-  return allowsChanges() ? (
+  return mayChangeSchemas() ? (
     <button type="button" onClick={() => openRegisterSchema(subject, null)}>
       Register schema…
     </button>

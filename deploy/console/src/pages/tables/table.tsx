@@ -212,7 +212,10 @@ function Rows({ title, columns, rows }: RowsProps) {
 }
 
 function fieldRows({ contents }: TableInfo): RowsProps['rows'] {
-  return (contents?.columns ?? []).map(({ name, type }) => [printableText(name), <code>{printableText(type)}</code>])
+  return (contents?.columns ?? []).map(({ name, type }) => [
+    name === '_partition_id' ? `${name} (in stratalog sql: _partition)` : printableText(name),
+    <code>{printableText(type)}</code>,
+  ])
 }
 
 function partitionRows({ partitions }: TableInfo): RowsProps['rows'] {
