@@ -49,10 +49,33 @@ test('config providers replace their placeholders', (t) => {
   assert.throws(() => resolve('own:a:b', 'com.example.VaultProvider'), /needs the config provider com.example/)
 })
 
+test('comments in a JAAS entry, a trailing backslash for kcat and unused placeholders have no effect', (t) => {
+  const file = join(temporaryDirectory(t), 'client.properties')
+  for (const lines of [
+    ['sasl.jaas.config=Module required /* password="old" */ username="a" password="/*b*/\\\\\\\\";'],
+    ['sasl.password=/*b*/\\', 'sasl.username=a', 'client.id=$' + '{env:NO_SUCH_VARIABLE}'],
+  ]) {
+    writeFileSync(file, [...lines, 'security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=PLAIN'].join('\n'))
+    assert.deepEqual(securityOf(readProperties(file)).sasl, { mechanism: 'PLAIN', user: 'a', password: '/*b*/\\' })
+  }
+})
+
+test("cipher suites have Java's names or those of OpenSSL", () => {
+  const tlsOf = (suites: string) =>
+    securityOf(new Map(Object.entries({ 'security.protocol': 'SSL', 'ssl.cipher.suites': suites })))
+  for (const suites of [
+    'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+    'TLS_AES_256_GCM_SHA384, TLS_RSA_WITH_AES_256_CBC_SHA',
+  ])
+    assert.ok(tlsOf(suites).tls)
+  assert.ok(tlsOf('ECDHE-RSA-AES256-GCM-SHA384:!aNULL').tls)
+  assert.throws(() => tlsOf('NO-SUCH-SUITE'), { code: 'USAGE', message: /cipher/ })
+})
+
 test('the registry gets its own credentials, or those of SASL', () => {
   const authOf = (properties: object) => registryAccessOf(new Map(Object.entries(properties)), 'http://r').options.auth
   const login = { user: 'a', password: 'b:c' }
-  assert.deepEqual(authOf({ 'schema.registry.basic.auth.user.info': 'a:b:c' }), login)
+  assert.deepEqual(authOf({ 'schema.registry.basic.auth.user.info': 'a:b:c', 'bearer.auth.token': '' }), login)
   const inherited = { 'basic.auth.credentials.source': 'SASL_INHERIT', 'sasl.username': 'a', 'sasl.password': 'b:c' }
   assert.deepEqual(authOf(inherited), login)
   assert.deepEqual(authOf({ 'bearer.auth.token': 't' }), { token: 't' })

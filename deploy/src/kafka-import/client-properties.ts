@@ -31,10 +31,11 @@ const KNOWN_KEYS = [
   /^ssl\.truststore\.(location|password|type|certificates)$/,
   /^ssl\.keystore\.(location|password|type|key|certificate\.chain)$/,
   /^ssl\.((ca|certificate|key)\.(location|pem)|crl\.location|key\.password)$/,
-  /^ssl\.(protocol|enabled\.protocols|(endpoint\.identification|keymanager|trustmanager)\.algorithm)$/,
+  /^ssl\.(protocol|enabled\.protocols|cipher\.suites|(endpoint\.identification|keymanager|trustmanager)\.algorithm)$/,
   /^basic\.auth\.(credentials\.source|user\.info)$/,
   /^bearer\.auth\.(credentials\.source|token)$/,
 ]
+const JAAS_TEXT_OR_COMMENT = /(["'])(?:\\.|(?!\1).)*\1|\/\*[\s\S]*?\*\/|\/\/.*/g
 const TLS_VERSIONS: readonly SecureVersion[] = ['TLSv1.2', 'TLSv1.3']
 
 /** Errors: USAGE, which quotes no secret; those of a file. */
@@ -66,7 +67,7 @@ function registryAuthOf(properties: Properties): SchemaRegistryOptions['auth'] {
   if (bearerSource !== 'STATIC_TOKEN')
     throw usageError(`bearer.auth.credentials.source is ${bearerSource}`, 'use STATIC_TOKEN, or basic.auth.user.info')
   const token = properties.get('bearer.auth.token')
-  if (token !== undefined) return { token }
+  if (token) return { token }
   if (properties.get('basic.auth.credentials.source') === 'SASL_INHERIT') return loginOf(properties)
   const [, user, password] = /^([^:]*):(.*)$/.exec(properties.get('basic.auth.user.info') ?? '') ?? []
   return user === undefined ? undefined : { user, password: password! }
@@ -95,9 +96,12 @@ function saslOf(properties: Properties): SaslCredentials {
 }
 
 function loginOf(properties: Properties): { user: string; password: string } {
+  const jaas = (properties.get('sasl.jaas.config') ?? '').replace(JAAS_TEXT_OR_COMMENT, (text) =>
+    text.startsWith('/') ? ' ' : text,
+  )
   const [user, password] = ['username', 'password'].map((option) => {
     const pattern = new RegExp(`\\b${option}\\s*=\\s*(?:(["'])((?:\\\\.|(?!\\1).)*)\\1|([^\\s;]+))`)
-    const [, , quoted, bare] = pattern.exec(properties.get('sasl.jaas.config') ?? '') ?? []
+    const [, , quoted, bare] = pattern.exec(jaas) ?? []
     return quoted?.replace(/\\(.)/g, '$1') ?? bare ?? properties.get(`sasl.${option}`)
   })
   if (user !== undefined && password !== undefined) return { user, password }
@@ -115,6 +119,7 @@ function tlsOf(properties: Properties): ConnectionOptions {
     : (inline('ssl.truststore.certificates') ?? inline('ssl.ca.pem'))
   const keyStore = fileAt('ssl.keystore.location')
   const pem = keyStore?.includes('-----BEGIN') ? keyStore : undefined
+  const [keyPassword, storePassword] = [properties.get('ssl.key.password'), properties.get('ssl.keystore.password')]
   const identity = {
     pfx: pem === undefined ? keyStore : undefined,
     cert:
@@ -123,20 +128,33 @@ function tlsOf(properties: Properties): ConnectionOptions {
       inline('ssl.certificate.pem') ??
       fileAt('ssl.certificate.location'),
     key: pem ?? inline('ssl.keystore.key') ?? inline('ssl.key.pem') ?? fileAt('ssl.key.location'),
-    passphrase: properties.get('ssl.key.password') ?? properties.get('ssl.keystore.password'),
+    passphrase: keyStore && !pem ? storePassword || keyPassword : keyPassword || storePassword,
   }
   const ignoresHost = ['', 'none'].includes(properties.get('ssl.endpoint.identification.algorithm') ?? 'https')
-  const rejectUnauthorized = properties.get('enable.ssl.certificate.verification') !== 'false'
+  const rejectUnauthorized = !/^(false|f|0)$/i.test(properties.get('enable.ssl.certificate.verification') ?? '')
   const versions = TLS_VERSIONS.filter((each) => properties.get('ssl.enabled.protocols')?.includes(each))
-  const limits = { crl: fileAt('ssl.crl.location'), minVersion: versions[0], maxVersion: versions.at(-1) }
+  const ciphers =
+    properties
+      .get('ssl.cipher.suites')
+      ?.split(/[\s,:]+/)
+      .map(openSslNameOf)
+      .join(':') || undefined
+  const limits = { ciphers, crl: fileAt('ssl.crl.location'), minVersion: versions[0], maxVersion: versions.at(-1) }
   try {
     const secureContext = createSecureContext({ ca, allowPartialTrustChain: true, ...identity, ...limits })
     return { secureContext, rejectUnauthorized, ...(ignoresHost && { checkServerIdentity: () => undefined }) }
   } catch (error) {
+    if (/cipher/i.test(messageOf(error))) throw usageError('ssl.cipher.suites has no known cipher suite', 'correct it')
     const hint =
       'check its password. JKS and the PKCS12 of Java 8 must be converted with a current Java: keytool -importkeystore -srckeystore OLD -destkeystore NEW.p12'
     throw usageError(`the key store cannot be read as PEM or PKCS12: ${messageOf(error)}`, hint)
   }
+}
+
+/** Java names the cipher suites of TLS 1.2 as IANA does. */
+function openSslNameOf(suite: string): string {
+  if (!suite.includes('_WITH_')) return suite
+  return suite.replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=AES)_|(?<=POLY1305)_SHA256/g, '').replaceAll('_', '-')
 }
 
 function trustedIn(store: Buffer, properties: Properties): string[] {
@@ -161,5 +179,5 @@ function authoritiesAt(location: string | undefined): Buffer | undefined {
   // OpenSSL finds them by the hash of their subject, and so trusts no other file there.
   const hashed = files.filter((path) => /[\da-f]{8}\.\d+$/.test(path))
   const texts = (hashed.length > 0 ? hashed : files).flatMap((path) => (statOf(path)?.isFile() ? readFile(path) : []))
-  return Buffer.from(texts.filter((text) => text.includes('-----BEGIN CERTIFICATE-----')).join('\n'))
+  return Buffer.from(texts.filter((text) => text.includes('CERTIFICATE-----')).join('\n'))
 }

@@ -89,6 +89,7 @@ export interface ImportPlan {
   readonly topics: readonly TargetTopic[]
   readonly groups: readonly SourceGroup[]
   readonly skippedTopics: readonly string[]
+  readonly skippedGroups: readonly string[]
   readonly access: SourceAccess
   readonly bounds: AllBounds
   /** The `performance.now()` time of `bounds`. */

@@ -62,13 +62,18 @@ export interface SelectedSource {
   readonly groups: readonly SourceGroup[]
   /** The topics that are excluded, or are the source's own. */
   readonly skippedTopics: readonly string[]
+  /** The groups that stay in Kafka, although they read these topics or may do so. */
+  readonly skippedGroups: readonly string[]
 }
 
 /** Errors: UNKNOWN_TOPIC_OR_PARTITION or GROUP_ID_NOT_FOUND for a name that matches nothing; KafkaError. */
 export async function selectSource({ kafka, stage, selection }: ImportContext): Promise<SelectedSource> {
   const hasNamedGroups = selection.groups.length > 0
   const isAll = !hasNamedGroups && selection.topics.length === 0
-  const found = await readGroups(kafka, (id) => !hasNamedGroups || selection.groups.some((each) => matches(each, id)))
+  const allGroups = await readGroups(kafka)
+  const found = allGroups.filter(
+    ({ groupId }) => !hasNamedGroups || selection.groups.some((each) => matches(each, groupId)),
+  )
   const all = [...kafka.topics.keys()]
   matching(
     selection.groups,
@@ -79,9 +84,9 @@ export async function selectSource({ kafka, stage, selection }: ImportContext): 
     ...(isAll ? all : matching(selection.topics, all, 'topic')),
     ...(hasNamedGroups ? found.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)) : []),
   ])
-  const excluded = new Set(matching(selection.excludedTopics, all, 'topic'))
   const isSkipped = (name: string): boolean =>
-    excluded.has(name) || (SOURCE_OWNED.test(name) && !selection.topics.includes(name))
+    selection.excludedTopics.some((each) => matches(each, name)) ||
+    (SOURCE_OWNED.test(name) && !selection.topics.includes(name))
   const skippedTopics = all.filter((name) => wanted.has(name) && isSkipped(name))
   const sources = [...kafka.topics.values()].filter(({ name }) => wanted.has(name) && !isSkipped(name))
   const selected = new Set(sources.map(({ name }) => name))
@@ -92,6 +97,10 @@ export async function selectSource({ kafka, stage, selection }: ImportContext): 
       ({ offsets, isDenied, groupType }) =>
         hasNamedGroups || isDenied || offsets.length > 0 || (isAll && groupType === 'share'),
     )
+  const copiedIds = new Set(groups.map(({ groupId }) => groupId))
+  const mayRead = ({ offsets, hasMembers, protocolType }: SourceGroup): boolean =>
+    offsets.length === 0 ? hasMembers && protocolType === 'consumer' : offsets.some(({ topic }) => selected.has(topic))
+  const skippedGroups = allGroups.flatMap((each) => (!copiedIds.has(each.groupId) && mayRead(each) ? each.groupId : []))
   const plan = async (source: SourceTopic): Promise<PlannedImport> => {
     const sourceConfigs = (await readConfigs(kafka, source)).map(withoutUnlimited)
     const settingOf = (key: string): string => sourceConfigs.find((each) => each.key === key)?.value ?? ''
@@ -100,7 +109,7 @@ export async function selectSource({ kafka, stage, selection }: ImportContext): 
       : null
     return { source, sourceConfigs, tombstoneMs, note: await stage.readNote(source.name) }
   }
-  return { topics: await mapConcurrently(sources, REQUESTS_IN_FLIGHT_MAX, plan), groups, skippedTopics }
+  return { topics: await mapConcurrently(sources, REQUESTS_IN_FLIGHT_MAX, plan), groups, skippedTopics, skippedGroups }
 }
 
 /** Redpanda keeps tombstones forever by default, and reports that as -1. */

@@ -9,8 +9,11 @@ export type Properties = ReadonlyMap<string, string>
 type Provider = (path: string, key: string) => string | undefined
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f: '\f' }
-/** Only librdkafka has these, and its files have no escapes. */
-const VERBATIM_KEY = /^(sasl\.(username|password)|ssl\.(ca|certificate|key|crl)\.location)$/
+/** A file with a key of librdkafka, and none of Java's clients, has no escapes and no continued lines. */
+const LIBRDKAFKA_KEY = /^[ \t]*(sasl\.(username|password|mechanisms)|ssl\.(ca|certificate|key|crl)\.location)[ \t]*=/m
+const JAVA_KEY = /^[ \t]*(sasl\.jaas\.config|ssl\.truststore\.)/m
+/** The properties that the import uses. */
+const USED_KEY = /^(ssl|sasl|security|basic|bearer|enable\.ssl|schema\.registry)\./
 /** Kafka's config providers, by the usual name. Source: KIP-421. */
 const PROVIDERS: ReadonlyMap<string, Provider> = new Map<string, Provider>([
   ['file', (path, key) => parse(path).get(key)],
@@ -33,7 +36,7 @@ export function readProperties(path: string): Properties {
       if (found !== undefined) return found
       throw usageError(`the config provider ${name} has no ${variable}, which ${key} needs`, 'set it')
     })
-  return new Map([...properties].map(([key, value]) => [key, resolve(key, value)]))
+  return new Map([...properties].map(([key, value]) => [key, USED_KEY.test(key) ? resolve(key, value) : value]))
 }
 
 function parse(path: string): Properties {
@@ -41,9 +44,13 @@ function parse(path: string): Properties {
   const bytes = readFile(path)
   // Kafka's tools read ISO 8859-1, and librdkafka's read UTF-8.
   const text = isUtf8(bytes) ? new TextDecoder().decode(bytes) : bytes.toString('latin1')
+  if (LIBRDKAFKA_KEY.test(text) && !JAVA_KEY.test(text))
+    return new Map(
+      Array.from(text.matchAll(/^[ \t]*([^\s#=]+)[ \t]*=(.*)/gm), ([, key, value]) => [key!, value!.trim()]),
+    )
   // A backslash at the end of a line continues it, except in a comment.
   for (const [, key, value] of text.matchAll(/^[ \t]*([^\s#!=:]+)[ \t]*[=:]?[ \t]*((?:\\\r?\n|\\.|[^\\\r\n])*)/gm))
-    properties.set(key!, (VERBATIM_KEY.test(key!) ? value! : unescaped(value!)).trim())
+    properties.set(key!, unescaped(value!).trim())
   return properties
 }
 

@@ -93,7 +93,7 @@ export async function readSizes(kafka: KafkaCluster): Promise<Map<string, number
   return new Map(totals.filter(([, bytes]) => !Number.isNaN(bytes)))
 }
 
-export function readGroups(kafka: KafkaCluster, isWanted: (groupId: string) => boolean): Promise<SourceGroup[]> {
+export function readGroups(kafka: KafkaCluster): Promise<SourceGroup[]> {
   return kafka.retrying(async () => {
     await kafka.refresh()
     if (kafka.hasOfflineCoordinator)
@@ -120,11 +120,7 @@ export function readGroups(kafka: KafkaCluster, isWanted: (groupId: string) => b
           groups.push({ ...group, isDenied: true })
         }
       }
-      await mapConcurrently(
-        listed.filter(({ groupId }) => isWanted(groupId)),
-        REQUESTS_IN_FLIGHT_MAX,
-        read,
-      )
+      await mapConcurrently(listed, REQUESTS_IN_FLIGHT_MAX, read)
     }
     return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
   })

@@ -17,7 +17,7 @@ interface Der {
 
 /** Returns PEM texts; none if the store uses another encryption than today's `keytool`. Throws for a wrong password. */
 export function certificatesOf(store: Buffer, password: string): string[] {
-  if (store.includes('-----BEGIN CERTIFICATE-----')) return [store.toString()]
+  if (store.includes('CERTIFICATE-----')) return [store.toString()]
   const found = store.toString('hex', 0, 4) === JKS_MAGIC ? jksCertificates(store) : pkcs12Certificates(store, password)
   return Array.from(found, (bytes) => new X509Certificate(bytes).toString())
 }

@@ -24,14 +24,15 @@ const UNAUTHENTICATED = [401, 419]
 export class CatalogClient {
   readonly #options: CatalogOptions
   readonly #url: string
-  #prefix: string | null = null
+  /** With the prefix; null until the catalog's configuration is read. */
+  #base: string | null = null
   /** Between the levels of a namespace in a URL. */
   #separator = '%1F'
   #token: string | undefined
 
   constructor(options: CatalogOptions) {
     this.#options = options
-    this.#url = `${options.url.replace(/(\/v1)?\/*$/, '')}/v1`
+    this.#url = versioned(options.url)
     this.#token = options.token
   }
 
@@ -49,12 +50,14 @@ export class CatalogClient {
     signal: AbortSignal,
   ): Promise<StratalogError | null> {
     const base = await this.#baseUrl(signal)
-    for (let length = 1; length <= namespace.length; length++) {
-      const levels = namespace.slice(0, length)
+    const create = async (levels: readonly string[]): Promise<StratalogError | null> => {
+      if (levels.length === 0) return null
       const { status } = await this.#call(base + this.#namespacePath(levels), null, signal, NOT_FOUND)
-      const conflict = status === NOT_FOUND && (await this.#change(`${base}/namespaces`, { namespace: levels }, signal))
-      if (conflict) return conflict
+      if (status !== NOT_FOUND) return null
+      return (await create(levels.slice(0, -1))) ?? this.#change(`${base}/namespaces`, { namespace: levels }, signal)
     }
+    const conflict = await create(namespace)
+    if (conflict !== null) return conflict
     const request = { name, 'metadata-location': metadataLocation }
     return await this.#change(`${base}${this.#namespacePath(namespace)}/register`, request, signal)
   }
@@ -82,15 +85,19 @@ export class CatalogClient {
   }
 
   async #baseUrl(signal: AbortSignal): Promise<string> {
-    if (this.#prefix === null) {
+    if (this.#base === null) {
       const { warehouse } = this.#options
       const query = warehouse === undefined ? '' : `?${new URLSearchParams({ warehouse })}`
       const { body } = await this.#call(`${this.#url}/config${query}`, null, signal)
       const config: Record<string, string> = { ...(body['defaults'] as object), ...(body['overrides'] as object) }
-      this.#prefix = config['prefix'] ? `/${config['prefix']}` : ''
+      // Nessie moves the branch from the path into the prefix. Another origin must not get the credentials.
+      const path = (body['overrides'] as typeof config | undefined)?.['uri']?.replace(/^\w+:\/\/[^/]*/, '')
+      const isAbove = path !== undefined && new URL(this.#url).pathname.startsWith(path.replace(/\/*$/, '/'))
+      const url = isAbove && path.length > 1 ? versioned(new URL(this.#url).origin + path) : this.#url
+      this.#base = config['prefix'] ? `${url}/${config['prefix']}` : url
       this.#separator = config['namespace-separator'] ?? this.#separator
     }
-    return this.#url + this.#prefix
+    return this.#base
   }
 
   /** @param body null for a GET request. */
@@ -129,6 +136,10 @@ export class CatalogClient {
   }
 }
 
+function versioned(url: string): string {
+  return `${url.replace(/(\/v1)?\/*$/, '')}/v1`
+}
+
 /** A redirect is not followed, because it could take the credentials elsewhere. */
 async function send(url: string, request: RequestInit & { readonly signal: AbortSignal }): Promise<CatalogResponse> {
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
@@ -138,10 +149,9 @@ async function send(url: string, request: RequestInit & { readonly signal: Abort
       redirect: 'manual',
       signal: AbortSignal.any([request.signal, timeout]),
     })
-    const body = response.headers.get('content-type')?.includes('json')
-      ? await response.text()
-      : await response.body?.cancel()
-    const parsed = body ? parseVerbatim(body) : {}
+    const text = await response.text()
+    const isJson = text !== '' && response.headers.get('content-type')?.includes('json')
+    const parsed = isJson ? parseVerbatim(text) : { error: text.trim() }
     return { status: response.status, body: isJsonObject(parsed) ? parsed : {} }
   } catch (error) {
     const reason = timeout.aborted ? `no response within ${TIMEOUT_MS} ms` : messageOf((error as Error).cause ?? error)

@@ -111,7 +111,7 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
       const { topic: topics = [], group: groups = [], exclude: excludedTopics = [], replicationFactor = null } = options
       const target = { clusterId, foundingId, brokerCount: brokers.filter(({ standby }) => !standby).length }
       const context = { kafka, client, stage, target, selection: { topics, groups, excludedTopics, replicationFactor } }
-      await run(context, options, { progress, bucketUrl, schemas: schemaImportOf(options, properties, client, signal) })
+      await run(context, options, { progress, bucketUrl, schemas: schemaImportOf(options, properties, context) })
     })
   } catch (error) {
     if (!signal.aborted) throw error
@@ -138,7 +138,8 @@ async function run(
   const startMs = performance.now()
   if (!options.dryRun) await lockStage(stage)
   const plan = await planImport(context)
-  const registry = await schemas(true)
+  const importsRecords = plan.topics.some(({ isImported }) => !isImported)
+  const registry = await schemas({ isDryRun: true, importsRecords })
   const differences = await checkPlan(context, plan, { registry, bucketUrl }, options)
   if (options.dryRun) return
   const onWarning = (warning: Warning): void => printWarning(warning, output)
@@ -175,7 +176,10 @@ async function run(
     onProgress: (written) =>
       show(`wrote ${formatBytes(written.bytes)} to the cluster`, { writtenBytes: written.bytes }),
     beforeWrite: async () => {
-      const [rejected] = listed('these schemas were not copied:', (await schemas(false))?.missing ?? [])
+      const { missing = [], omissions = [] } = (await schemas({ isDryRun: false, importsRecords })) ?? {}
+      const unforeseen = omissions.filter((each) => !registry?.omissions.includes(each))
+      differences.push(...listed('these schemas were copied in part:', unforeseen))
+      const [rejected] = listed('these schemas were not copied:', missing)
       if (rejected === undefined || options.allowIncomplete) return
       throw new CommandError('INCOMPLETE', rejected, 'accept this with --allow-incomplete')
     },
@@ -204,6 +208,7 @@ async function checkPlan(
   ]
   const differences = [
     ...listed('these topics are not copied:', plan.skippedTopics),
+    ...listed('these groups stay in Kafka, where these topics get no new records:', plan.skippedGroups),
     ...findDifferences(plan.topics, plan.groups),
     ...listed('these schemas are copied in part:', registry?.omissions ?? []),
     ...(options.allowIncomplete ? omissions : []),
@@ -223,7 +228,7 @@ async function checkPlan(
 
 async function planImport(context: ImportContext): Promise<ImportPlan> {
   const { kafka, selection } = context
-  const { topics: sources, groups, skippedTopics } = await selectSource(context)
+  const { topics: sources, groups, ...skipped } = await selectSource(context)
   const [bounds, boundsMs] = [await readBounds(context, sources), performance.now()]
   const [topics, all] = [await planTargets(context, sources), await readAccess(kafka)]
   const isAll = selection.topics.length + selection.groups.length === 0
@@ -234,7 +239,7 @@ async function planImport(context: ImportContext): Promise<ImportPlan> {
         [...bounds.keys()],
         groups.map(({ groupId }) => groupId),
       )
-  return { topics, groups, skippedTopics, access, bounds, boundsMs }
+  return { topics, groups, ...skipped, access, bounds, boundsMs }
 }
 
 interface FollowParts {

@@ -181,8 +181,10 @@ export async function importRegistry(
   client: Client | null,
   isDryRun: boolean,
   signal: AbortSignal,
+  select: (all: Importable) => Importable = (all) => all,
 ): Promise<ImportPlan> {
-  const plan = await planAndReserve(await readSource(source, signal), destination, isDryRun ? null : client, signal)
+  const all = await readSource(source, signal)
+  const plan = await planAndReserve({ ...all, ...select(all) }, destination, isDryRun ? null : client, signal)
   return isDryRun || plan.conflicts.length > 0 ? plan : await execute(plan, destination, client, signal)
 }
 
