@@ -8,7 +8,7 @@ test('units, fractions and combinations are parsed', () => {
 })
 
 test('a missing unit, a sign or a value beyond safe integers is rejected', () => {
-  for (const text of ['', '15', '1.5', 'h', '-1h', '1y', '5 weeks', '1M', '1h30', '99999999999w']) {
+  for (const text of ['', '15', '1.5', 'h', '-1h', '1y', '5 months', '1M', '1h30', '99999999999w']) {
     assert.equal(parseDuration(text), null, text)
   }
 })

@@ -17,7 +17,7 @@ const TABLES = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** Likewise for the Keys, Tiers and Settings tabs of a topic. */
 const TABS = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** Likewise for the Records tab. */
-const RECORDS = { bytesMax: 20_000, zippedBytesMax: 8000 }
+const RECORDS = { bytesMax: 23_000, zippedBytesMax: 9200 }
 /** Likewise for the section on sites. */
 const SITES = { bytesMax: 5000, zippedBytesMax: 2000 }
 /** XML namespace URIs, which browsers never fetch. */

@@ -163,7 +163,7 @@ test('columns are chosen, and the listed records are downloaded', { skip }, asyn
   await amount.waitFor({ state: 'detached' })
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText(/^Download the/).click()])
   const lines = (await text(await download.createReadStream())).trimEnd().split('\n')
-  assert.ok(lines.every((line) => line.includes('Lyon') && JSON.parse(line).offset >= 0))
+  assert.ok(lines.every((line) => JSON.parse(line).offset >= 0 && !line.includes('amount')))
   await visitor.check('columns')
 })
 

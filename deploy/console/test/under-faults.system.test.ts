@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { basicAuthHeader } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
 import type { GroupDetails, PartitionList } from '@stratalog/proto/http-api'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import type { Page } from 'playwright-core'
@@ -56,7 +57,8 @@ async function send<Reply>(method: string, path: string, body?: object): Promise
 }
 
 const click = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
-const fill = (label: string, value: string): Promise<void> => page.getByLabel(label, { exact: true }).fill(value)
+const fill = (label: string, value: string): Promise<void> =>
+  page.getByRole('dialog').getByLabel(label, { exact: true }).fill(value)
 const confirm = (name: string): Promise<void> => page.getByLabel(/to confirm/).fill(name)
 
 async function logIn(): Promise<void> {
@@ -72,7 +74,11 @@ async function committedOffsets(): Promise<(number | null)[]> {
 }
 
 test('a skip passes one record of its partition, also if it is repeated after a lost response', options, async () => {
-  await send('PATCH', 'groups/billing/offsets', { to: '4', partitions: [{ topic: 'orders', partitions: [0, 1, 2] }] })
+  {
+    await using client = createClient({ bootstrap: brokers.address(1), auth: { user: 'admin', password: 'secret' } })
+    const offsets = [0, 1, 2].map((partition) => ({ topic: 'orders', partition, offset: 4 }))
+    await client.admin.commitOffsets('billing', offsets)
+  }
   await visitor.open('/groups/billing', 'Skip…')
   await click('Skip a record of orders-2')
   await confirm('billing')
@@ -103,7 +109,7 @@ test(
   async () => {
     await visitor.open('/topics/orders/settings', 'cleanup.policy')
     await click('Change cleanup.policy')
-    await fill('Value', 'compact')
+    await page.getByLabel('Value', { exact: true }).selectOption('compact')
     await visitor.waitFor('Compaction deletes all but the last record of each key.')
     await page.mouse.click(2, 2)
     assert.ok(await page.getByRole('button', { name: 'Change setting' }).isDisabled())
@@ -114,10 +120,32 @@ test(
   },
 )
 
+test('a dialog deletes no more than it has shown, although the cluster has changed since', options, async () => {
+  await send('POST', 'topics', { name: 'logs', partitionCount: 1 })
+  await send('POST', 'topics/logs/records', { records: [{ value: 'old' }] })
+  await visitor.open('/topics/logs/partitions/0', 'Delete records…')
+  await click('Delete records…')
+  await fill('All before offset', 'end')
+  await confirm('logs-0')
+  await send('POST', 'topics/logs/records', { records: [{ value: 'new' }] })
+  await click('Delete records')
+  await page.getByRole('dialog').waitFor({ state: 'hidden' })
+  assert.equal((await send<PartitionList>('GET', 'topics/logs/partitions')).partitions[0]!.logStartOffset, 1)
+
+  await visitor.open('/topics/logs/settings', 'retention.ms')
+  await click('Change retention.ms')
+  await fill('Value', '30 d')
+  await visitor.waitFor(/^Changes from 7 d to 30 d/)
+  await send('PATCH', 'topics/logs/settings', { set: { 'retention.ms': '-1' } })
+  await click('Change setting')
+  await visitor.waitFor(/^Records are deleted sooner/)
+})
+
 test('a job that was cancelled meanwhile is reported as too late', options, async () => {
   await send('POST', 'queues/mail?delayMs=3600000&id=later', {})
   await visitor.open('/queues/mail/scheduled', 'later')
   await page.getByRole('button', { name: /^Cancel/ }).click()
+  await confirm('mail')
   await send('DELETE', 'queues/mail/delayed/later')
   await click('Cancel delayed job')
   await visitor.waitFor(/^Too late/)

@@ -4,7 +4,7 @@
  *
  * ```
  *  log   ......|-- examined --|------ skipped ------|        next poll: from the end of the log
- *                 matches ──> at most EVENT_RECORDS_MAX, evenly spread
+ *                 matches ──> at most RECORDS_PER_SECOND, evenly spread
  * ```
  * A slow client receives the next event later and with more records skipped. No fetch memory is held in the meantime.
  */
@@ -54,9 +54,9 @@ interface Candidate {
   readonly record: LogRecord
 }
 
-/** The interval between events. With EVENT_RECORDS_MAX, it limits the output to 500 records per second. */
 const EVENT_INTERVAL_MS = 250
-const EVENT_RECORDS_MAX = 125
+/** Beyond this rate, and in a larger burst, records are sampled. */
+const RECORDS_PER_SECOND = 500
 /** Maximum records per poll. If more than this many remain after a poll, the view skips to the end of the log. */
 const POLL_RECORDS_MAX = 5_000
 const POLL_BYTES_MAX = 1024 * 1024
@@ -81,6 +81,9 @@ export class LiveRecords {
   /** Records committed since the previous event, and how many of them were skipped without being examined. */
   #committedCount = 0
   #skippedCount = 0
+  /** A token bucket, and when it was last filled. */
+  #allowedCount = RECORDS_PER_SECOND
+  #lastEventMs = 0
 
   /** Errors: INVALID_REQUEST. */
   constructor(context: RequestContext, { topic, filter, decodes }: LiveRequest, options: LiveRecordsOptions) {
@@ -202,8 +205,13 @@ export class LiveRecords {
     const examinedFraction = (committedCount - this.#skippedCount) / committedCount
     this.#committedCount = 0
     this.#skippedCount = 0
-    const step = Math.max(1, found.length / EVENT_RECORDS_MAX)
-    const count = Math.min(found.length, EVENT_RECORDS_MAX)
+    const nowMs = performance.now()
+    const earnedCount = (Math.max(EVENT_INTERVAL_MS, nowMs - this.#lastEventMs) * RECORDS_PER_SECOND) / 1000
+    this.#allowedCount = Math.min(RECORDS_PER_SECOND, this.#allowedCount + Math.floor(earnedCount))
+    this.#lastEventMs = nowMs
+    const count = Math.min(found.length, this.#allowedCount)
+    this.#allowedCount -= count
+    const step = found.length / count
     const sample = Array.from({ length: count }, (_, i) => found[Math.floor(i * step)]!)
     const records: Match[] = []
     await this.#visit(sample, this.#decodes, ({ partition, record }, decoded) => {

@@ -117,7 +117,7 @@ test('a stuck record is reported in its group and as a problem', async () => {
     return group?.stall != null
   }, 'the stall')
   const { sinceAtMs, ...place } = group!.stall!
-  assert.deepEqual(place, { memberId: 'm1', topic: 'orders', partition: 1, offset: 7 })
+  assert.deepEqual(place, { cause: 'record', isStuck: true, memberId: 'm1', topic: 'orders', partition: 1, offset: 7 })
   assert.ok(Math.abs(Date.now() - 90_000 - sinceAtMs) < 30_000)
   assert.deepEqual((await ask<GroupDetails>('/v1/groups/stuck', 2)).stalls.length, 1)
   let problem: Problem | undefined

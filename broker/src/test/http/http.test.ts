@@ -34,7 +34,7 @@ test('an invalid request is rejected with the field and its limit', async () => 
   const upgrade = (body: unknown, query = '') =>
     requestHttp(broker.bootstrap, `/v1/cluster/upgrade${query}`, { method: 'POST', body })
   const refusals: [TestHttpResponse, string, RegExp][] = [
-    [await upgrade({ featureLevel: 'x' }), 'featureLevel', /Expected "integer"/],
+    [await upgrade({ featureLevel: 'x' }), 'featureLevel', /must be "integer"/],
     [await upgrade({ featureLevel: 0 }), 'featureLevel', /0 is less than 1/],
     [await upgrade({ level: 1 }), 'level', /no such field/],
     [await upgrade('{'), 'body', /not JSON/],

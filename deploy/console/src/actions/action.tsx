@@ -60,7 +60,7 @@ const PREVIEW_RETRY_MS = 3000
 
 export function Action(props: ActionProps) {
   const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children } = props
-  const { key: previewedKey, outcome } = usePreview(previewKey, preview)
+  const [{ key: previewedKey, outcome }, setPreview] = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ChangeError | null>(null)
   const currentPreview = outcome instanceof ApiResponseError ? null : outcome
@@ -74,8 +74,11 @@ export function Action(props: ActionProps) {
     isSubmitting.value = true
     setFailure(null)
     try {
-      await applyChange()
-      closeDialog()
+      // The cluster may have changed since the preview, so that the change now needs a confirmation.
+      const latest = await preview()
+      if (latest.isSubmitDisabled || (latest.confirm ?? typedConfirmation) !== typedConfirmation)
+        setPreview({ key: previewKey, outcome: latest })
+      else await applyChange().then(closeDialog)
     } catch (error) {
       setFailure(toChangeError(error))
     } finally {
@@ -124,7 +127,10 @@ interface PreviewResult {
 }
 
 /** Returns the preview of the latest inputs, keeping the previous one until the new one arrives. */
-function usePreview(previewKey: string, preview: () => Promise<Preview>): PreviewResult {
+function usePreview(
+  previewKey: string,
+  preview: () => Promise<Preview>,
+): [PreviewResult, (result: PreviewResult) => void] {
   const [result, setResult] = useState<PreviewResult>({ key: null, outcome: null })
   const isFirst = useRef(true)
   useEffect(() => {
@@ -143,7 +149,7 @@ function usePreview(previewKey: string, preview: () => Promise<Preview>): Previe
       clearTimeout(timer)
     }
   }, [previewKey])
-  return result
+  return [result, setResult]
 }
 
 /** Label and input of a form, with a hint below. */

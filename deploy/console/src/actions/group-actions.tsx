@@ -35,19 +35,28 @@ export interface SkippedRecord {
   readonly offset: number
 }
 
-export function openSkip(group: string, record: SkippedRecord): void {
-  openDialog(`Skip a record of ${record.topic}, partition ${record.partition}`, () => (
-    <Skip group={group} {...record} />
-  ))
+/** @param record null if the user names it, as for a partition without a commit. */
+export function openSkip(group: string, record: SkippedRecord | null): void {
+  const title = record === null ? 'Skip a record' : `Skip a record of ${record.topic}, partition ${record.partition}`
+  openDialog(title, () => <Skip group={group} proposed={record} />)
 }
 
 /** Sends the offset after the record, so that a repeated or outdated request skips no other. */
-function Skip({ group, topic, partition, offset: proposed }: SkippedRecord & { readonly group: string }) {
-  const [text, setText] = useState(String(proposed))
+function Skip({ group, proposed }: { readonly group: string; readonly proposed: SkippedRecord | null }) {
+  const [topic, setTopic] = useState(proposed?.topic ?? '')
+  const [partitionText, setPartition] = useState(String(proposed?.partition ?? 0))
+  const [text, setText] = useState(String(proposed?.offset ?? 0))
+  const partition = Number(partitionText)
   const offset = /^\d[\d,]*$/.test(text.trim()) ? Number(text.replaceAll(',', '')) : null
   const request = { to: String((offset ?? 0) + 1), partitions: [{ topic, partitions: [partition] }] }
   const preview = async (): Promise<Preview> => {
-    if (offset === null) return invalidInputPreview('Enter the offset of the record.')
+    if (offset === null || topic === '') return invalidInputPreview('Enter the position of the record.')
+    if (offset === proposed?.offset) {
+      // A transaction marker or a gap may precede the record. Without access to it, the commit is the best guess.
+      const read = await callApi('readRecords', { topic, partition, from: String(offset), limit: 1 }).catch(() => null)
+      const next = read?.records[0]?.offset ?? offset
+      if (next > offset) setText(String(next))
+    }
     const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     const { fromOffset, error } = offsets[0]!
     if (error !== undefined || fromOffset === null) return previewOf(offsets, group)
@@ -55,20 +64,17 @@ function Skip({ group, topic, partition, offset: proposed }: SkippedRecord & { r
     const uncommitted = ` Its commit is at ${fromOffset}, so the records from there on are not read again either.`
     return lossPreview(`The group continues after offset ${offset}.${fromOffset < offset ? uncommitted : ''}`, group)
   }
-  const skip = async (): Promise<void> => {
-    const { text: outcome, isSubmitDisabled } = await preview()
-    if (isSubmitDisabled) throw new IncompleteChange(String(outcome))
-    await resetOffsets(group, request)
-  }
   return (
     <Action
-      previewKey={text}
+      previewKey={JSON.stringify(request)}
       preview={preview}
       cliArgs={['group', 'seek', [group], '--to', request.to, '--topic', `${topic}:${partition}`]}
       submitLabel="Skip"
-      onSubmit={skip}
+      onSubmit={() => resetOffsets(group, request)}
     >
       <div class="form">
+        {proposed === null && <Field label="Topic" value={topic} onInput={setTopic} />}
+        {proposed === null && <Field label="Partition" type="number" value={partitionText} onInput={setPartition} />}
         <Field label="Offset" value={text} onInput={setText} hint="Of the record that the group cannot handle." />
       </div>
     </Action>
@@ -192,7 +198,9 @@ function previewOf(offsets: readonly OffsetChange[], group: string): Preview {
   )
   const rereadCount = -offsetDeltas.filter((delta) => delta < 0).reduce((sum, delta) => sum + delta, 0)
   const skippedCount = offsetDeltas.filter((delta) => delta > 0).reduce((sum, delta) => sum + delta, 0)
+  const newCount = offsets.filter(({ fromOffset, toOffset }) => fromOffset === null && toOffset !== null).length
   const phrases = [
+    newCount > 0 && `${counted(newCount, 'partition')} without an offset will get one`,
     rereadCount > 0 && `${counted(rereadCount, 'record')} ${rereadCount === 1 ? 'is' : 'are'} read again`,
     skippedCount > 0 && `${counted(skippedCount, 'record')} ${skippedCount === 1 ? 'is' : 'are'} skipped`,
   ].filter((each) => each !== false)

@@ -1,7 +1,7 @@
 /** Dialogs that move partitions and their leadership, and delete their oldest records. */
 
 import type { PartitionDetails } from '@stratalog/proto/http-api'
-import { useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { bytesText, counted, integerOrUnknown, integerText } from '../format/numbers.ts'
@@ -63,9 +63,12 @@ function Move({ topic, details: { partition, replicas, logBytes, tiers } }: Part
   const ids = (brokerIdsText.match(/[^\s,]+/g) ?? []).map(Number)
   const preview = async (): Promise<Preview> => {
     if (!ids.every(Number.isInteger)) return invalidInputPreview('Enter the ids of brokers, such as 1,2,3.')
-    const previewOf = (text: string): Preview =>
-      replicasPreview(text, current.length, ids.length, `${topic}-${partition}`)
     await callApi('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
+    const { brokers } = await callApi('describeCluster', {})
+    const down = brokers.find(({ brokerId, state }) => ids.includes(brokerId) && state === 'unreachable')
+    const wait = down === undefined ? '' : ` Broker ${down.brokerId} is unreachable, and the move waits for it.`
+    const previewOf = (text: string): Preview =>
+      replicasPreview(text + wait, current.length, ids.length, `${topic}-${partition}`)
     const addedBrokerIds = ids.filter((id) => !current.includes(id))
     if (addedBrokerIds.length === 0) return previewOf('Copies nothing.')
     const size = logBytes === null ? 'The log' : bytesText(logBytes * addedBrokerIds.length)
@@ -97,9 +100,13 @@ export function openDeleteRecords(props: PartitionProps): void {
 
 function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset, tiers } }: PartitionProps) {
   const [before, setBefore] = useState(String(logStartOffset ?? 0))
-  const parameters = { topic, partition, before: before.replaceAll(',', '').trim() }
+  // The first preview fixes the topic and the meaning of `end`, so that no more is deleted than it has shown.
+  const identity = useRef<string | undefined>(undefined)
+  const parameters = useMemo(() => ({ topic, partition, before: before.replaceAll(',', '').trim() }), [before])
   const preview = async (): Promise<Preview> => {
-    const response = await callApi('deleteRecords', { ...parameters, dryRun: true })
+    identity.current ??= (await callApi('describeTopic', { topic })).topicId
+    const response = await callApi('deleteRecords', { ...parameters, topicId: identity.current, dryRun: true })
+    if (parameters.before === 'end') parameters.before = String(response.logStartOffset)
     const count = response.logStartOffset - response.previousLogStartOffset
     if (count <= 0) {
       return {
@@ -117,7 +124,7 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset,
       preview={preview}
       cliArgs={['topic', 'delete-records', [topic], '--partition', partition, '--before', parameters.before]}
       submitLabel="Delete records"
-      onSubmit={() => callApi('deleteRecords', parameters)}
+      onSubmit={() => callApi('deleteRecords', { ...parameters, topicId: identity.current! })}
     >
       <div class="form">
         <Field

@@ -128,13 +128,16 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
     const effectiveValue = isUnset ? inherited : newValue
     if (effectiveValue === null) return invalidInputPreview(NEEDS_UNIT)
     const { deletedBytes, deletedRemoteBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
-    if (effectiveValue === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
-    const loss = [settingLoss(name, value, effectiveValue), deletionText(deletedBytes, deletedRemoteBytes)]
+    // It may have changed since the dialog was opened.
+    const { settings } = await callApi('describeTopicSettings', { topic })
+    const current = settings.find((each) => each.name === name)?.value ?? value
+    if (effectiveValue === current && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
+    const loss = [settingLoss(name, current, effectiveValue), deletionText(deletedBytes, deletedRemoteBytes)]
       .join(' ')
       .trim()
     if (loss !== '') return lossPreview(`${loss} This cannot be undone.`, topic)
     return {
-      text: `Changes from ${displayValue(value)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
+      text: `Changes from ${displayValue(current)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
     }
   }
   const list = type === 'boolean' ? ['true', 'false'] : choices
@@ -190,7 +193,13 @@ function ChangeReplicationFactor({ topic }: { readonly topic: Topic }) {
     const { moves } = await callApi('changeReplicationFactor', { topic: name, dryRun: true }, request)
     if (moves.length === 0) return { text: 'No change.', isSubmitDisabled: true }
     const text = `Changes the replicas of ${counted(moves.length, 'partition')} while the topic stays online.`
-    return replicasPreview(text, topic.replicationFactorMax ?? topic.replicationFactor, request.replicationFactor, name)
+    const current = await callApi('describeTopic', { topic: name })
+    return replicasPreview(
+      text,
+      current.replicationFactorMax ?? current.replicationFactor,
+      request.replicationFactor,
+      name,
+    )
   }
   return (
     <Action

@@ -20,6 +20,6 @@ test('a value without a unit is unchanged', () => {
   assert.equal(formatWithUnit('-1', 'ms'), null)
   assert.equal(formatWithUnit('compact', null), null)
   assert.equal(formatWithUnit('0', 'bytes'), null)
-  for (const text of ['-1', '3 weeks', '0.3 ms', 'compact']) assert.equal(toBaseUnit(text, 'ms'), text)
+  for (const text of ['-1', '3 months', '0.3 ms', 'compact']) assert.equal(toBaseUnit(text, 'ms'), text)
   assert.equal(toBaseUnit('3 d', null), '3 d')
 })

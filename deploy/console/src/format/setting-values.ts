@@ -50,6 +50,13 @@ export function settingLoss(name: string, from: string, to: string): string | nu
   if (name === 'cleanup.policy' && gains('compact')) return 'Compaction deletes all but the last record of each key.'
   if (name === 'cleanup.policy' && gains('delete')) return 'Retention deletes old records, also the last of a key.'
   if (name === 'flush.policy' && gains('replicated')) return 'A power loss can then lose acknowledged records.'
-  if (name === 'remote.storage.enable' && gains('false')) return 'New records get no copy in the bucket.'
-  return /^(delete\.)?retention\./.test(name) && limitOf(to) < limitOf(from) ? 'Records are deleted sooner.' : null
+  if (name === 'queue.done.jobs' && gains('delete'))
+    return 'Records are deleted once all queue groups have finished them.'
+  if (name === 'queue.unfinished.jobs' && gains('expire')) return 'Retention deletes jobs that are not finished.'
+  if (name === 'remote.log.delete.on.disable' && gains('true'))
+    return 'Without tiering, the copy in the bucket is deleted.'
+  if ((name === 'remote.storage.enable' && gains('false')) || (name === 'remote.log.copy.disable' && gains('true')))
+    return 'New records get no copy in the bucket.'
+  const isLimit = /^(delete\.|table\.(snapshot\.)?)?retention\.|compaction\.lag/.test(name)
+  return isLimit && limitOf(to) < limitOf(from) ? 'Records are deleted sooner.' : null
 }

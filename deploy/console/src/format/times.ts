@@ -5,9 +5,12 @@ export type Zone = 'UTC' | 'local'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const MINUTE_MS = 60_000
+/** A later time, such as one in nanoseconds, is shown as this one. */
+const LATEST_MS = Date.UTC(9999, 11, 31)
 
 /** Returns a shifted Date whose `getUTC…` methods give the wall-clock time in the zone. */
-function shifted(ms: number, zone: Zone): Date {
+function shifted(anyMs: number, zone: Zone): Date {
+  const ms = Math.min(anyMs, LATEST_MS)
   return new Date(zone === 'UTC' ? ms : ms - new Date(ms).getTimezoneOffset() * MINUTE_MS)
 }
 
@@ -46,13 +49,14 @@ export function shortTime(ms: number, nowMs: number, zone: Zone): string {
 
 /** Formats a time with milliseconds. Adds the date unless it is today. */
 export function longTime(ms: number, nowMs: number, zone: Zone): string {
+  if (ms > LATEST_MS) return dateTime(ms, zone)
   const time = millisecondText(ms, zone)
   return isSameDay(ms, nowMs, zone) ? time : `${dayText(ms, nowMs, zone)} ${time}`
 }
 
 /** Formats a full timestamp: `2027-01-14 03:07:35.314`. */
 export function dateTime(ms: number, zone: Zone): string {
-  return shifted(ms, zone).toISOString().slice(0, 23).replace('T', ' ')
+  return ms > LATEST_MS ? `${ms} ms` : shifted(ms, zone).toISOString().slice(0, 23).replace('T', ' ')
 }
 
 /**
@@ -65,11 +69,11 @@ export function parseTime(text: string, nowMs: number, zone: Zone): number | nul
   const agoMs = parseDuration(trimmed.toLowerCase().replace(/ago$/, ''))
   if (agoMs !== null) return nowMs - agoMs
   const today = shifted(nowMs, zone).toISOString().slice(0, 10)
-  const dated = /^\d{1,2}:\d{2}/.test(trimmed) ? `${today} ${trimmed.padStart(5, '0')}` : trimmed
-  const parts = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}(?::\d{2}(?:\.\d{1,3})?)?))?(Z?)$/i.exec(dated)
+  const dated = /^\d{1,2}:\d{2}/.test(trimmed) ? `${today} ${trimmed.replace(/^\d:/, '0$&')}` : trimmed
+  const parts = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}(?::\d{2}(?:\.\d{1,3})?)?))?(Z|[+-]\d\d:\d\d)?$/i.exec(dated)
   if (parts === null) return null
-  const [, date, time = '00:00', isUtc] = parts
-  const ms = Date.parse(`${date}T${time}${isUtc !== '' || zone === 'UTC' ? 'Z' : ''}`)
+  const [, date, time = '00:00', offset = zone === 'UTC' ? 'Z' : ''] = parts
+  const ms = Date.parse(`${date}T${time}${offset.toUpperCase()}`)
   // Date.parse takes 31 February for a day in March.
   return Number.isNaN(ms) || !new Date(date!).toISOString().startsWith(date!) ? null : ms
 }

@@ -188,7 +188,9 @@ function AclRow({ acl }: { readonly acl: Acl }) {
   const { principal, permission, operation, host } = acl
   return (
     <tr>
-      <td class="name">{principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '')}</td>
+      <td class="name">
+        {principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '').replace(/^\s.*|.*\s$/, '"$&"')}
+      </td>
       <td>
         {permission === 'deny' && <strong>not </strong>}
         {operation === 'all' ? 'everything' : operation}

@@ -43,9 +43,14 @@ export function GroupPage({ group }: { readonly group: string }) {
         {details !== null && allowsChanges() && (
           <>
             {details.queues.length === 0 && mayMove(details) && (
-              <button type="button" onClick={() => openResetOffsets(group)}>
-                Reset offsets…
-              </button>
+              <>
+                <button type="button" onClick={() => openSkip(group, null)}>
+                  Skip by position…
+                </button>
+                <button type="button" onClick={() => openResetOffsets(group)}>
+                  Reset offsets…
+                </button>
+              </>
             )}
             {details.members.length + details.workerCount === 0 && details.rights.includes('delete') && (
               <button type="button" class="danger" onClick={() => openDeleteGroup(details)}>

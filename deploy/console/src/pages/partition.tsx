@@ -109,7 +109,7 @@ function PartitionStatus({
   const toleratedFailureCount = inSync.filter(isVoter).length - (Math.floor(replicas.filter(isVoter).length / 2) + 1)
   const inSyncText =
     inSyncCount === replicas.length
-      ? `All ${counted(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} in sync`
+      ? `${replicas.length === 1 ? 'The replica is' : `All ${replicas.length} replicas are`} in sync`
       : `${inSyncCount} of ${counted(replicas.length, 'replica')} ${inSyncCount === 1 ? 'is' : 'are'} in sync`
   return (
     <p class="sum">

@@ -219,7 +219,7 @@ function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) 
           type="button"
           class="quiet"
           disabled={records.length === 0}
-          onClick={() => applyAtOnce('The download has failed', download(topic, records, format, shown))}
+          onClick={() => applyAtOnce('The download has failed', download(topic, records, format))}
         >
           {format === 'csv' ? 'As CSV' : `Download the ${counted(records.length, 'listed record')}`}
         </button>
@@ -228,15 +228,11 @@ function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) 
   )
 }
 
-async function download(
-  topic: string,
-  listed: readonly ApiRecord[],
-  format: 'jsonl' | 'csv',
-  shown: readonly string[],
-): Promise<void> {
+async function download(topic: string, listed: readonly ApiRecord[], format: 'jsonl' | 'csv'): Promise<void> {
   const records: ApiRecord[] = []
   for (const record of listed) records.push(record.valueBytes === undefined ? record : await wholeRecord(topic, record))
-  const text = format === 'csv' ? csvOf(records, shown) : jsonLinesOf(records, chosenPaths())
+  const allPaths = (): string[] => [...new Set(records.flatMap((record) => [...(recordFields(record)?.keys() ?? [])]))]
+  const text = format === 'csv' ? csvOf(records, chosenPaths() ?? allPaths()) : jsonLinesOf(records, chosenPaths())
   const href = URL.createObjectURL(new Blob([text]))
   Object.assign(document.createElement('a'), { href, download: `${topic}.${format}` }).click()
   setTimeout(() => URL.revokeObjectURL(href), 60_000)

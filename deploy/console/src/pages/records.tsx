@@ -49,6 +49,9 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
   const isTextView = address.value.query.get('view') === 'text'
   const partition = openPosition?.partition ?? partitionOf(filterText())
+  // The list is not polled, and must not stay when access has ended.
+  const denial = useActivity(topic).error.value
+  if (denial?.code.includes('AUTHORIZATION')) return <ErrorList errors={[denial]} />
   return (
     <div class={openPosition === null ? '' : 'split'}>
       <div class="list">
@@ -311,9 +314,13 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
   )
 }
 
+function useActivity(topic: string) {
+  return useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 20_000)
+}
+
 /** A histogram of a topic's records over time. A click jumps to that time. */
 function ActivityHistogram({ topic }: { readonly topic: string }) {
-  const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 60_000)
+  const source = useActivity(topic)
   const [containerRef, width] = useWidth<HTMLDivElement>()
   const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)
   const activity = source.data.value

@@ -32,10 +32,13 @@ export function Section<Data>({
   )
 }
 
+/** The sentences of a hint that describe the error's fields. */
+const FOR_PROGRAMS = /The (message|response|metadata) (names|gives|has|says)[^.]*\.?\s*/g
+
 export function ErrorMessage({ error }: { readonly error: ApiError }) {
   return (
     <StatusMessage tone="bad" label="Error">
-      {toSentence(error.message)} <span class="dim">{toSentence(error.hint)}</span>
+      {toSentence(error.message)} <span class="dim">{toSentence(error.hint.replace(FOR_PROGRAMS, ''))}</span>
     </StatusMessage>
   )
 }

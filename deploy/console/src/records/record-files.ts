@@ -28,7 +28,7 @@ export function csvOf(records: readonly ApiRecord[], paths: readonly string[]): 
       const { kind, text } = fields?.get(path) ?? { kind: 'null', text: '' }
       return kind === 'number' ? text : kind === 'null' ? '' : cellOf(kind === 'string' ? stringOf(text) : text)
     })
-    const time = timestamp === null ? '' : new Date(timestamp).toISOString()
+    const time = timestamp === null ? '' : (new Date(timestamp).toJSON() ?? timestamp)
     return [partition, offset, time, bytesCell(key, keyBase64), ...cells, fields ? '' : bytesCell(value, valueBase64)]
   }
   const head = ['_partition', '_offset', '_timestamp', '_key', ...paths.map(cellOf), '_value']

@@ -22,7 +22,7 @@ test('an invalid target is rejected with the valid forms', () => {
     '',
     'begin',
     '1.5',
-    '2 hours',
+    '2 fortnights',
     '-2h',
     'h',
     'group:',
