@@ -2901,7 +2901,7 @@ export namespace stratalog {
       openOffsets: number[]
       /** For each open job: its failed delivery attempts. */
       attempts: number[]
-      /** For each open job: the earliest time of its redelivery in ms since 1970; below 32 = immediately, with flags of the broker. */
+      /** For each open job: the earliest time of its redelivery in ms since 1970; below 32 = immediately, with flags of the broker. If it is negative, the entry also stands for the following offsets whose bits are set in its `attempts`. */
       notBeforeMs: number[]
     }
     namespace QueueProgress {
@@ -3114,6 +3114,10 @@ export namespace stratalog {
       byKey: boolean
       /** Creates three partitions that act as priorities: 0 normal, 1 high, 2 low. Replaces partition_count. */
       priorities: boolean
+      /** The keys take turns. Excludes by_key. Since feature level 6. */
+      fair: boolean
+      /** Requires `fair`. Replaces the limits of an existing queue; unset = unchanged. */
+      perKey: stratalog.v1.KeyLimits | null
     }
     namespace CreateQueueRequest {
       interface $Properties {
@@ -3122,10 +3126,29 @@ export namespace stratalog {
         replicationFactor?: number | null
         byKey?: boolean | null
         priorities?: boolean | null
+        fair?: boolean | null
+        perKey?: stratalog.v1.KeyLimits.$Properties | null
       }
       function create(properties?: $Properties): CreateQueueRequest
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): CreateQueueRequest
+    }
+    interface KeyLimits {
+      /** The jobs of one key that the workers of a group may hold; 0 = no limit. */
+      concurrency: number
+      /** The deliveries of one key to a group in any rate_period_ms; 0 = no limit. */
+      rateMax: number
+      ratePeriodMs: number
+    }
+    namespace KeyLimits {
+      interface $Properties {
+        concurrency?: number | null
+        rateMax?: number | null
+        ratePeriodMs?: number | null
+      }
+      function create(properties?: $Properties): KeyLimits
+      function encode(message: $Properties, writer?: Writer): Writer
+      function decode(reader: Reader | Uint8Array, length?: number): KeyLimits
     }
     interface CreateQueueResponse {
       /** False if the queue already existed. */
@@ -3138,6 +3161,7 @@ export namespace stratalog {
       featureLevel: number
       /** Guarantees that this queue cannot give, for the client to log. */
       warnings: string[]
+      fair: boolean
     }
     namespace CreateQueueResponse {
       interface $Properties {
@@ -3147,6 +3171,7 @@ export namespace stratalog {
         partitionCount?: number | null
         featureLevel?: number | null
         warnings?: string[] | null
+        fair?: boolean | null
       }
       function create(properties?: $Properties): CreateQueueResponse
       function encode(message: $Properties, writer?: Writer): Writer
@@ -3523,11 +3548,14 @@ export namespace stratalog {
       ids: string[]
       /** A job that is due is stored but not in the queue yet, because the queue is full or unavailable. Repeating the request with its `request_id` waits for it again. */
       pending: boolean
+      /** The indexes of the jobs with `unless_put` that were dropped, because their ids are in use. */
+      duplicates: number[]
     }
     namespace DelayJobsResponse {
       interface $Properties {
         ids?: string[] | null
         pending?: boolean | null
+        duplicates?: number[] | null
       }
       function create(properties?: $Properties): DelayJobsResponse
       function encode(message: $Properties, writer?: Writer): Writer
@@ -3649,6 +3677,8 @@ export namespace stratalog {
       /** Delayed jobs that are not enqueued yet. */
       scheduled: number
       controls: stratalog.v1.QueueControls | null
+      /** Set if the queue has fair order, and the caller may read its topic. */
+      largestKeys: stratalog.v1.LargestKeys | null
     }
     namespace DescribeQueueResponse {
       interface $Properties {
@@ -3661,10 +3691,42 @@ export namespace stratalog {
         partitions?: stratalog.v1.QueuePartition.$Properties[] | null
         scheduled?: number | null
         controls?: stratalog.v1.QueueControls.$Properties | null
+        largestKeys?: stratalog.v1.LargestKeys.$Properties | null
       }
       function create(properties?: $Properties): DescribeQueueResponse
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): DescribeQueueResponse
+    }
+    interface LargestKeys {
+      /** The ten keys with the most ready jobs, largest first. */
+      keys: stratalog.v1.KeyBacklog[]
+      /** Ready jobs that are not counted for their keys, because the coordinator has not read them yet. */
+      unread: number
+    }
+    namespace LargestKeys {
+      interface $Properties {
+        keys?: stratalog.v1.KeyBacklog.$Properties[] | null
+        unread?: number | null
+      }
+      function create(properties?: $Properties): LargestKeys
+      function encode(message: $Properties, writer?: Writer): Writer
+      function decode(reader: Reader | Uint8Array, length?: number): LargestKeys
+    }
+    interface KeyBacklog {
+      /** Unset = the jobs without a key. */
+      key: Uint8Array | null
+      ready: number
+      taken: number
+    }
+    namespace KeyBacklog {
+      interface $Properties {
+        key?: Uint8Array | null
+        ready?: number | null
+        taken?: number | null
+      }
+      function create(properties?: $Properties): KeyBacklog
+      function encode(message: $Properties, writer?: Writer): Writer
+      function decode(reader: Reader | Uint8Array, length?: number): KeyBacklog
     }
     /** Settings of one group on one queue: see QueueAdmin.AlterQueue. */
     interface QueueControls {
@@ -3947,7 +4009,7 @@ export namespace stratalog {
       places: number[]
       /** For each entry of `places`: the job's delivery count; empty = no known deliveries. */
       attempts: number[]
-      /** For each entry of `places`: the earliest redelivery time, ms since 1970; empty = immediately. */
+      /** For each entry of `places`: the earliest redelivery time, ms since 1970; empty = immediately. If it is negative, the entry also stands for the following offsets whose bits are set in its `attempts`. */
       notBeforeMs: number[]
     }
     namespace QueuePageValue {
@@ -4035,6 +4097,8 @@ export namespace stratalog {
       producerId: number
       sequence: number
       jobIds: string[]
+      /** For each entry of `job_ids`, if the jobs are not stored under their own keys. Since feature level 6. */
+      jobs: stratalog.v1.CarriedJob[]
     }
     namespace JobDispatchValue {
       interface $Properties {
@@ -4043,10 +4107,27 @@ export namespace stratalog {
         producerId?: number | null
         sequence?: number | null
         jobIds?: string[] | null
+        jobs?: stratalog.v1.CarriedJob.$Properties[] | null
       }
       function create(properties?: $Properties): JobDispatchValue
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): JobDispatchValue
+    }
+    interface CarriedJob {
+      dueMs: number
+      sequence: number
+      /** A DelayedJobValue. */
+      value: Uint8Array
+    }
+    namespace CarriedJob {
+      interface $Properties {
+        dueMs?: number | null
+        sequence?: number | null
+        value?: Uint8Array | null
+      }
+      function create(properties?: $Properties): CarriedJob
+      function encode(message: $Properties, writer?: Writer): Writer
+      function decode(reader: Reader | Uint8Array, length?: number): CarriedJob
     }
     interface CheckpointKey {
       checkpointId: number
@@ -6457,6 +6538,7 @@ export namespace stratalog {
       dead: number
       /** Those that the caller may describe, by name. */
       groups: stratalog.v1.QueueGroupSummary[]
+      fair: boolean
     }
     namespace QueueSummary {
       interface $Properties {
@@ -6467,6 +6549,7 @@ export namespace stratalog {
         scheduled?: number | null
         dead?: number | null
         groups?: stratalog.v1.QueueGroupSummary.$Properties[] | null
+        fair?: boolean | null
       }
       function create(properties?: $Properties): QueueSummary
       function encode(message: $Properties, writer?: Writer): Writer
@@ -6606,7 +6689,7 @@ export namespace stratalog {
     interface GetJobRequest {
       queue: string
       group: string
-      /** `PARTITION@OFFSET`, or the id with which the job was put. */
+      /** `PARTITION@OFFSET`, or the id with which the job was put. Among dead letters, `PARTITION@OFFSET` is the letter's own position, and after a NUL character the job's position in its queue. */
       id: string
     }
     namespace GetJobRequest {
@@ -6712,7 +6795,7 @@ export namespace stratalog {
     interface RedriveJobsRequest {
       /** The queue itself, without `.dead`. */
       queue: string
-      /** `PARTITION@OFFSET` of dead letters, at most 1,000. Empty = the oldest ones. */
+      /** Of dead letters, as in GetJobRequest; at most 1,000. Empty = the oldest ones. */
       ids: string[]
       /** Without `ids`: 1 to 1,000; 0 = 1,000. */
       count: number
@@ -7335,4 +7418,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: 2668f0ccb8768e4e4155ce5edbc8886b5620829e0061f0e7cca99e46352e4159
+// Seal: d353ce004268ae26d59e9abbdf40d34e002577f509aa3f16331e3af28a48edb0

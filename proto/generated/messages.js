@@ -13908,7 +13908,7 @@ return DynamicSettings;
 })();
 v1.CreateQueueRequest = (function() {
 const CreateQueueRequest = {};
-CreateQueueRequest.create = (properties) => ({ queue: properties?.queue ?? "", partitionCount: properties?.partitionCount ?? 0, replicationFactor: properties?.replicationFactor ?? 0, byKey: properties?.byKey ?? false, priorities: properties?.priorities ?? false });
+CreateQueueRequest.create = (properties) => ({ queue: properties?.queue ?? "", partitionCount: properties?.partitionCount ?? 0, replicationFactor: properties?.replicationFactor ?? 0, byKey: properties?.byKey ?? false, priorities: properties?.priorities ?? false, fair: properties?.fair ?? false, perKey: properties?.perKey ? $root.stratalog.v1.KeyLimits.create(properties.perKey) : null });
 CreateQueueRequest.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -13926,6 +13926,10 @@ if (message.byKey != null && $Object.hasOwnProperty.call(message, "byKey") && me
 writer.uint32(32).bool(message.byKey);
 if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
 writer.uint32(40).bool(message.priorities);
+if (message.fair != null && $Object.hasOwnProperty.call(message, "fair") && message.fair !== false)
+writer.uint32(48).bool(message.fair);
+if (message.perKey != null && $Object.hasOwnProperty.call(message, "perKey"))
+$root.stratalog.v1.KeyLimits.encode(message.perKey, writer.uint32(58).fork(), _depth + 1).ldelim();
 return writer;
 };
 CreateQueueRequest.decode = function (reader, length, _end, _depth, _target) {
@@ -13945,7 +13949,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { queue: "", partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false };
+message = _target || { queue: "", partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false, fair: false, perKey: null };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -13984,6 +13988,18 @@ break;
 message.priorities = reader.bool();
 continue;
 }
+case 6: {
+if (wireType !== 0)
+break;
+message.fair = reader.bool();
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+message.perKey = $root.stratalog.v1.KeyLimits.decode(reader, reader.size(), $undefined, _depth + 1, message.perKey);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 }
@@ -13998,9 +14014,85 @@ return message;
 };
 return CreateQueueRequest;
 })();
+v1.KeyLimits = (function() {
+const KeyLimits = {};
+KeyLimits.create = (properties) => ({ concurrency: properties?.concurrency ?? 0, rateMax: properties?.rateMax ?? 0, ratePeriodMs: properties?.ratePeriodMs ?? 0 });
+KeyLimits.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.concurrency != null && $Object.hasOwnProperty.call(message, "concurrency") && message.concurrency !== 0)
+writer.uint32(8).uint32(message.concurrency);
+if (message.rateMax != null && $Object.hasOwnProperty.call(message, "rateMax") && message.rateMax !== 0)
+writer.uint32(16).uint32(message.rateMax);
+if (message.ratePeriodMs != null && $Object.hasOwnProperty.call(message, "ratePeriodMs") && message.ratePeriodMs !== 0)
+writer.uint32(24).uint32(message.ratePeriodMs);
+return writer;
+};
+KeyLimits.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || { concurrency: 0, rateMax: 0, ratePeriodMs: 0 };
+while (reader.pos < end) {
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+message.concurrency = reader.uint32();
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+message.rateMax = reader.uint32();
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+message.ratePeriodMs = reader.uint32();
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return KeyLimits;
+})();
 v1.CreateQueueResponse = (function() {
 const CreateQueueResponse = {};
-CreateQueueResponse.create = (properties) => ({ created: properties?.created ?? false, priorities: properties?.priorities ?? false, byKey: properties?.byKey ?? false, partitionCount: properties?.partitionCount ?? 0, featureLevel: properties?.featureLevel ?? 0, warnings: properties?.warnings ?? [] });
+CreateQueueResponse.create = (properties) => ({ created: properties?.created ?? false, priorities: properties?.priorities ?? false, byKey: properties?.byKey ?? false, partitionCount: properties?.partitionCount ?? 0, featureLevel: properties?.featureLevel ?? 0, warnings: properties?.warnings ?? [], fair: properties?.fair ?? false });
 CreateQueueResponse.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -14021,6 +14113,8 @@ writer.uint32(40).uint32(message.featureLevel);
 if (message.warnings != null && message.warnings.length)
 for (let i = 0; i < message.warnings.length; ++i)
 writer.uint32(50).string($text(message.warnings[i]));
+if (message.fair != null && $Object.hasOwnProperty.call(message, "fair") && message.fair !== false)
+writer.uint32(56).bool(message.fair);
 return writer;
 };
 CreateQueueResponse.decode = function (reader, length, _end, _depth, _target) {
@@ -14040,7 +14134,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { created: false, priorities: false, byKey: false, partitionCount: 0, featureLevel: 0, warnings: [] };
+message = _target || { created: false, priorities: false, byKey: false, partitionCount: 0, featureLevel: 0, warnings: [], fair: false };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -14085,6 +14179,12 @@ break;
 if (!(message.warnings && message.warnings.length))
 message.warnings = [];
 message.warnings.push(reader.stringVerify());
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+message.fair = reader.bool();
 continue;
 }
 }
@@ -15701,7 +15801,7 @@ return DelayedJob;
 })();
 v1.DelayJobsResponse = (function() {
 const DelayJobsResponse = {};
-DelayJobsResponse.create = (properties) => ({ ids: properties?.ids ?? [], pending: properties?.pending ?? false });
+DelayJobsResponse.create = (properties) => ({ ids: properties?.ids ?? [], pending: properties?.pending ?? false, duplicates: properties?.duplicates ?? [] });
 DelayJobsResponse.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -15714,6 +15814,8 @@ for (let i = 0; i < message.ids.length; ++i)
 writer.uint32(10).string($text(message.ids[i]));
 if (message.pending != null && $Object.hasOwnProperty.call(message, "pending") && message.pending !== false)
 writer.uint32(16).bool(message.pending);
+if (message.duplicates != null && message.duplicates.length)
+writer.uint32(26).uint32s(message.duplicates);
 return writer;
 };
 DelayJobsResponse.decode = function (reader, length, _end, _depth, _target) {
@@ -15733,7 +15835,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { ids: [], pending: false };
+message = _target || { ids: [], pending: false, duplicates: [] };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -15754,6 +15856,20 @@ case 2: {
 if (wireType !== 0)
 break;
 message.pending = reader.bool();
+continue;
+}
+case 3: {
+if (wireType === 2) {
+if (!(message.duplicates && message.duplicates.length))
+message.duplicates = [];
+reader.uint32s(message.duplicates);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.duplicates && message.duplicates.length))
+message.duplicates = [];
+message.duplicates.push(reader.uint32());
 continue;
 }
 }
@@ -16264,7 +16380,7 @@ return DescribeQueueRequest;
 })();
 v1.DescribeQueueResponse = (function() {
 const DescribeQueueResponse = {};
-DescribeQueueResponse.create = (properties) => ({ ready: properties?.ready ?? 0, taken: properties?.taken ?? 0, delayed: properties?.delayed ?? 0, dead: properties?.dead ?? 0, oldestAtMs: properties?.oldestAtMs ?? 0, waitingWorkers: properties?.waitingWorkers ?? 0, partitions: properties?.partitions?.map($root.stratalog.v1.QueuePartition.create) ?? [], scheduled: properties?.scheduled ?? 0, controls: properties?.controls ? $root.stratalog.v1.QueueControls.create(properties.controls) : null });
+DescribeQueueResponse.create = (properties) => ({ ready: properties?.ready ?? 0, taken: properties?.taken ?? 0, delayed: properties?.delayed ?? 0, dead: properties?.dead ?? 0, oldestAtMs: properties?.oldestAtMs ?? 0, waitingWorkers: properties?.waitingWorkers ?? 0, partitions: properties?.partitions?.map($root.stratalog.v1.QueuePartition.create) ?? [], scheduled: properties?.scheduled ?? 0, controls: properties?.controls ? $root.stratalog.v1.QueueControls.create(properties.controls) : null, largestKeys: properties?.largestKeys ? $root.stratalog.v1.LargestKeys.create(properties.largestKeys) : null });
 DescribeQueueResponse.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -16291,6 +16407,8 @@ if (message.scheduled != null && $Object.hasOwnProperty.call(message, "scheduled
 writer.uint32(64).int64(message.scheduled);
 if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
 $root.stratalog.v1.QueueControls.encode(message.controls, writer.uint32(74).fork(), _depth + 1).ldelim();
+if (message.largestKeys != null && $Object.hasOwnProperty.call(message, "largestKeys"))
+$root.stratalog.v1.LargestKeys.encode(message.largestKeys, writer.uint32(82).fork(), _depth + 1).ldelim();
 return writer;
 };
 DescribeQueueResponse.decode = function (reader, length, _end, _depth, _target) {
@@ -16310,7 +16428,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { ready: 0, taken: 0, delayed: 0, dead: 0, oldestAtMs: 0, waitingWorkers: 0, partitions: [], scheduled: 0, controls: null };
+message = _target || { ready: 0, taken: 0, delayed: 0, dead: 0, oldestAtMs: 0, waitingWorkers: 0, partitions: [], scheduled: 0, controls: null, largestKeys: null };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -16375,6 +16493,12 @@ break;
 message.controls = $root.stratalog.v1.QueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
 continue;
 }
+case 10: {
+if (wireType !== 2)
+break;
+message.largestKeys = $root.stratalog.v1.LargestKeys.decode(reader, reader.size(), $undefined, _depth + 1, message.largestKeys);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 }
@@ -16388,6 +16512,153 @@ throw $Error("missing end group");
 return message;
 };
 return DescribeQueueResponse;
+})();
+v1.LargestKeys = (function() {
+const LargestKeys = {};
+LargestKeys.create = (properties) => ({ keys: properties?.keys?.map($root.stratalog.v1.KeyBacklog.create) ?? [], unread: properties?.unread ?? 0 });
+LargestKeys.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.keys != null && message.keys.length)
+for (let i = 0; i < message.keys.length; ++i)
+$root.stratalog.v1.KeyBacklog.encode(message.keys[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+if (message.unread != null && $Object.hasOwnProperty.call(message, "unread") && (typeof message.unread === "object" ? message.unread.low || message.unread.high : message.unread !== 0))
+writer.uint32(16).int64(message.unread);
+return writer;
+};
+LargestKeys.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || { keys: [], unread: 0 };
+while (reader.pos < end) {
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.keys && message.keys.length))
+message.keys = [];
+message.keys.push($root.stratalog.v1.KeyBacklog.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+message.unread = $number(reader.int64());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return LargestKeys;
+})();
+v1.KeyBacklog = (function() {
+const KeyBacklog = {};
+KeyBacklog.create = (properties) => ({ key: properties?.key ?? null, ready: properties?.ready ?? 0, taken: properties?.taken ?? 0 });
+KeyBacklog.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+writer.uint32(10).bytes(message.key);
+if (message.ready != null && $Object.hasOwnProperty.call(message, "ready") && (typeof message.ready === "object" ? message.ready.low || message.ready.high : message.ready !== 0))
+writer.uint32(16).int64(message.ready);
+if (message.taken != null && $Object.hasOwnProperty.call(message, "taken") && (typeof message.taken === "object" ? message.taken.low || message.taken.high : message.taken !== 0))
+writer.uint32(24).int64(message.taken);
+return writer;
+};
+KeyBacklog.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || { key: null, ready: 0, taken: 0 };
+while (reader.pos < end) {
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.key = reader.bytes();
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+message.ready = $number(reader.int64());
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+message.taken = $number(reader.int64());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return KeyBacklog;
 })();
 v1.QueueControls = (function() {
 const QueueControls = {};
@@ -18119,7 +18390,7 @@ return DelayedJobHeader;
 })();
 v1.JobDispatchValue = (function() {
 const JobDispatchValue = {};
-JobDispatchValue.create = (properties) => ({ topicId: properties?.topicId ?? $noBytes, partition: properties?.partition ?? 0, producerId: properties?.producerId ?? 0, sequence: properties?.sequence ?? 0, jobIds: properties?.jobIds ?? [] });
+JobDispatchValue.create = (properties) => ({ topicId: properties?.topicId ?? $noBytes, partition: properties?.partition ?? 0, producerId: properties?.producerId ?? 0, sequence: properties?.sequence ?? 0, jobIds: properties?.jobIds ?? [], jobs: properties?.jobs?.map($root.stratalog.v1.CarriedJob.create) ?? [] });
 JobDispatchValue.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -18138,6 +18409,9 @@ writer.uint32(32).int32(message.sequence);
 if (message.jobIds != null && message.jobIds.length)
 for (let i = 0; i < message.jobIds.length; ++i)
 writer.uint32(42).string($text(message.jobIds[i]));
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.CarriedJob.encode(message.jobs[i], writer.uint32(50).fork(), _depth + 1).ldelim();
 return writer;
 };
 JobDispatchValue.decode = function (reader, length, _end, _depth, _target) {
@@ -18157,7 +18431,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { topicId: $noBytes, partition: 0, producerId: 0, sequence: 0, jobIds: [] };
+message = _target || { topicId: $noBytes, partition: 0, producerId: 0, sequence: 0, jobIds: [], jobs: [] };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -18198,6 +18472,14 @@ message.jobIds = [];
 message.jobIds.push(reader.stringVerify());
 continue;
 }
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.CarriedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 }
@@ -18211,6 +18493,82 @@ throw $Error("missing end group");
 return message;
 };
 return JobDispatchValue;
+})();
+v1.CarriedJob = (function() {
+const CarriedJob = {};
+CarriedJob.create = (properties) => ({ dueMs: properties?.dueMs ?? 0, sequence: properties?.sequence ?? 0, value: properties?.value ?? $noBytes });
+CarriedJob.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.dueMs != null && $Object.hasOwnProperty.call(message, "dueMs") && (typeof message.dueMs === "object" ? message.dueMs.low || message.dueMs.high : message.dueMs !== 0))
+writer.uint32(8).int64(message.dueMs);
+if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
+writer.uint32(16).int64(message.sequence);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value") && message.value.length)
+writer.uint32(26).bytes(message.value);
+return writer;
+};
+CarriedJob.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || { dueMs: 0, sequence: 0, value: $noBytes };
+while (reader.pos < end) {
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+message.dueMs = $number(reader.int64());
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+message.sequence = $number(reader.int64());
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CarriedJob;
 })();
 v1.CheckpointKey = (function() {
 const CheckpointKey = {};
@@ -28612,7 +28970,7 @@ return ListQueuesResponse;
 })();
 v1.QueueSummary = (function() {
 const QueueSummary = {};
-QueueSummary.create = (properties) => ({ queue: properties?.queue ?? "", partitionCount: properties?.partitionCount ?? 0, byKey: properties?.byKey ?? false, priorities: properties?.priorities ?? false, scheduled: properties?.scheduled ?? 0, dead: properties?.dead ?? 0, groups: properties?.groups?.map($root.stratalog.v1.QueueGroupSummary.create) ?? [] });
+QueueSummary.create = (properties) => ({ queue: properties?.queue ?? "", partitionCount: properties?.partitionCount ?? 0, byKey: properties?.byKey ?? false, priorities: properties?.priorities ?? false, scheduled: properties?.scheduled ?? 0, dead: properties?.dead ?? 0, groups: properties?.groups?.map($root.stratalog.v1.QueueGroupSummary.create) ?? [], fair: properties?.fair ?? false });
 QueueSummary.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -28635,6 +28993,8 @@ writer.uint32(48).int64(message.dead);
 if (message.groups != null && message.groups.length)
 for (let i = 0; i < message.groups.length; ++i)
 $root.stratalog.v1.QueueGroupSummary.encode(message.groups[i], writer.uint32(58).fork(), _depth + 1).ldelim();
+if (message.fair != null && $Object.hasOwnProperty.call(message, "fair") && message.fair !== false)
+writer.uint32(64).bool(message.fair);
 return writer;
 };
 QueueSummary.decode = function (reader, length, _end, _depth, _target) {
@@ -28654,7 +29014,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { queue: "", partitionCount: 0, byKey: false, priorities: false, scheduled: 0, dead: 0, groups: [] };
+message = _target || { queue: "", partitionCount: 0, byKey: false, priorities: false, scheduled: 0, dead: 0, groups: [], fair: false };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -28705,6 +29065,12 @@ break;
 if (!(message.groups && message.groups.length))
 message.groups = [];
 message.groups.push($root.stratalog.v1.QueueGroupSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 8: {
+if (wireType !== 0)
+break;
+message.fair = reader.bool();
 continue;
 }
 }
@@ -32605,4 +32971,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 41a908dcb6d6e426c15d77c4c4e5551a4946a1e98291ae7fabc1cbc9fa59c33a
+// Seal: 38a57ac0ff1b55851c022eb8fd536db57f7e4ed2c84d58a8abed7521fcf98652

@@ -50,6 +50,7 @@ export {
 } from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
 export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
+export { deadLetterRef, jobIdOf, ORIGINAL_ID_PREFIX } from './job-id.ts'
 export { compareDecimals, isDecimal } from './json-text/decimal.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-text/scanner.ts'
 export type { KeyIndexStatus, KeyVersion } from './key-types.ts'

@@ -21,6 +21,8 @@ export const JOB_HEADERS = {
    * this queue.
    */
   redriven: 'stratalog.redriven',
+  /** The id that a redriven job had when it failed. It applies only in the queue that `redriven` names. */
+  originalId: 'stratalog.original-id',
 } as const
 
 /** Values of the priority header, by priority level. */

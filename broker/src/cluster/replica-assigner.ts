@@ -4,12 +4,14 @@
  * Changes arrive in metadata log order, and the registry preserves that order within each topic. Changes made while the
  * broker was down are found by comparing its directories with the image.
  */
+
 import { REMOTE_STORAGE_ENABLE } from '../config/remote-storage-rules.ts'
 import { resolveTopicConfig, TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from '../config/topic-config.ts'
 import { MIN_INSYNC_REPLICAS } from '../config/topic-config-keys.ts'
 import { type MetadataImage, replicaOfPartition, type TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataSubscriber } from '../metadata/metadata-log.ts'
 import type { MetadataRecord, RecordOf } from '../metadata/metadata-records.ts'
+import { OFFSETS_SEGMENT_MS, OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { type DeletedTopic, deletedTopicRow } from '../replicas/deleted-topics.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
@@ -152,7 +154,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
       config: {
         partitionCount: topic.partitions.length,
         ...resolveTopicConfig(
-          isInternalTopic(topic.name) ? withInternalSettings(topic.configs) : topic.configs,
+          isInternalTopic(topic.name) ? withInternalSettings(topic.name, topic.configs) : topic.configs,
           topicDefaults,
         ),
       },
@@ -176,8 +178,9 @@ export class ReplicaAssigner implements MetadataSubscriber {
 }
 
 /** Internal topics are never tiered, and the cluster chooses their replication factor. */
-function withInternalSettings(configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  return new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false'], [MIN_INSYNC_REPLICAS, '1']])
+function withInternalSettings(name: string, configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const settings = new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false'], [MIN_INSYNC_REPLICAS, '1']])
+  return name === OFFSETS_TOPIC ? settings.set('segment.ms', String(OFFSETS_SEGMENT_MS)) : settings
 }
 
 function changesTopicDefaults(record: RecordOf<'broker-settings-changed' | 'cluster-intent-changed'>): boolean {

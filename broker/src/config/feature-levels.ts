@@ -14,7 +14,16 @@
 /** The release that introduced each level; index 0 is level 1. */
 export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0']
 
-export type Feature = 'journaled-rolls' | 'parked-jobs' | 'moved-keys' | 'resumed-restores'
+export type Feature =
+  | 'journaled-rolls'
+  | 'parked-jobs'
+  | 'moved-keys'
+  | 'resumed-restores'
+  | 'fair-queues'
+  | 'surplus-jobs'
+  | 'carried-jobs'
+  | 'released-job-ids'
+  | 'original-job-ids'
 
 /** The level that each feature needs. */
 const FEATURES: Readonly<Record<Feature, number>> = {
@@ -22,6 +31,11 @@ const FEATURES: Readonly<Record<Feature, number>> = {
   'parked-jobs': 6,
   'moved-keys': 6,
   'resumed-restores': 6,
+  'fair-queues': 6,
+  'surplus-jobs': 6,
+  'carried-jobs': 6,
+  'released-job-ids': 6,
+  'original-job-ids': 6,
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */

@@ -86,8 +86,12 @@ export interface QueueConfig {
   readonly queueDoneJobs: 'keep' | 'delete'
   /** Whether jobs that were routed to another group wait for the queue's own group before it has started. */
   readonly queueOwnGroup: 'required' | 'optional'
-  /** `put`: jobs are delivered as they arrive. `key`: a job waits until earlier jobs with the same key are finished. */
-  readonly queueOrder: 'put' | 'key'
+  /** `put`: as jobs arrive. `key`: a job waits until earlier jobs with its key are finished. `fair`: keys take turns. */
+  readonly queueOrder: 'put' | 'key' | 'fair'
+  /** The limits per key of fair order; 0 = none. */
+  readonly queueKeyConcurrency: number
+  readonly queueKeyRateMax: number
+  readonly queueKeyRatePeriodMs: number
   /** Whether partitions represent priorities. */
   readonly queuePriorities: 'no' | 'yes'
 }

@@ -19,9 +19,9 @@ import { BOOLEAN, decimal, int32, int64, listOf, oneOf, restricted, type ValueTy
 
 /** `fifo` is stored as `put`, which earlier releases read. */
 const QUEUE_ORDER: ValueType = {
-  ...oneOf('put', 'key'),
-  allowed: 'fifo or key',
-  normalize: (text) => oneOf('fifo', 'put', 'key').normalize(text)?.replace('fifo', 'put') ?? null,
+  ...oneOf('put', 'key', 'fair'),
+  allowed: 'fifo, key or fair',
+  normalize: (text) => oneOf('fifo', 'put', 'key', 'fair').normalize(text)?.replace('fifo', 'put') ?? null,
 }
 
 /** The parsed configs of a topic. Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
@@ -239,6 +239,24 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     'With `yes`, partitions 0, 1 and 2 hold normal, high and low priority jobs. Workers receive the highest priority first, but one job in ten is from the lowest.',
   ),
   config('queue.order', 'queueOrder', QUEUE_ORDER, 'put').describe(
-    'With `fifo` (reported as `put`), jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished.',
+    'With `fifo` (reported as `put`), jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished. With `fair`, the keys take turns.',
   ),
+  {
+    ...config('queue.key.concurrency', 'queueKeyConcurrency', int32(0, 1_000_000), '0').describe(
+      'With fair order, the number of jobs of one key that the workers of a group may hold; 0 for no limit.',
+    ),
+    feature: 'fair-queues',
+  },
+  {
+    ...config('queue.key.rate.max', 'queueKeyRateMax', int32(0, 1_000_000_000), '0').describe(
+      'With fair order, the number of deliveries of one key to a group in any `queue.key.rate.period.ms`; 0 for no limit.',
+    ),
+    feature: 'fair-queues',
+  },
+  {
+    ...config('queue.key.rate.period.ms', 'queueKeyRatePeriodMs', int32(1, 86_400_000), '1000').describe(
+      'The period of `queue.key.rate.max`.',
+    ),
+    feature: 'fair-queues',
+  },
 ]

@@ -129,14 +129,17 @@ export function checkRecordFeatures(image: MetadataImage, records: readonly Meta
 
 /** Returns the features that a record requires. Add new record types and new fields here. */
 function featuresOf(record: MetadataRecord): readonly Feature[] {
-  const ofTopicKeys = (keys: readonly string[]) => keys.flatMap((key) => topicConfigKey(key)?.feature ?? [])
+  const ofTopicConfigs = (configs: Readonly<Record<string, string>>): Feature[] =>
+    Object.entries(configs).flatMap(([name, value]) => {
+      const key = name.replace(TOPIC_DEFAULTS_PREFIX, '')
+      return key === 'queue.order' && value === 'fair' ? 'fair-queues' : (topicConfigKey(key)?.feature ?? [])
+    })
   switch (record.type) {
     case 'topic-created':
-      return ofTopicKeys(Object.keys(record.configs))
+      return ofTopicConfigs(record.configs)
     case 'topic-config-changed':
-      return ofTopicKeys(Object.keys(record.set))
     case 'broker-settings-changed':
-      return ofTopicKeys(Object.keys(record.set).map((name) => name.replace(TOPIC_DEFAULTS_PREFIX, '')))
+      return ofTopicConfigs(record.set)
     default:
       return []
   }

@@ -53,6 +53,7 @@ export function decideCreateTopic(
     checkCompactionLagConflict(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkKeyIndex(new Map(Object.entries(configs))) ??
+    checkKeyLimits(image, new Map(Object.entries(configs))) ??
     checkTableMode(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkTableLocation(image, name, configs) ??
     checkFitsNextSite(image, name, replicationFactor) ??
@@ -107,6 +108,7 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
     checkCompactionLagConflict(image, resultingConfigs, changedKeys) ??
     checkRemoteStorage(image, configs, resultingConfigs, changedKeys) ??
     checkKeyIndex(resultingConfigs) ??
+    checkKeyLimits(image, resultingConfigs) ??
     checkTableMode(image, resultingConfigs, changedKeys) ??
     checkTableLocation(image, name, set)
   if (conflict !== null) return conflict
@@ -231,6 +233,15 @@ function checkCompactionLagConflict(
 ): StratalogError | null {
   if (!changedKeys.some((key) => key.endsWith('.compaction.lag.ms'))) return null
   return checkCompactionLags((key) => configs.get(key) ?? clusterDefaults(image).get(key))
+}
+
+/** Limits per key apply only to fair order. */
+function checkKeyLimits(image: MetadataImage, configs: ReadonlyMap<string, string>): StratalogError | null {
+  const key = ['queue.key.concurrency', 'queue.key.rate.max'].find((each) => Number(configs.get(each)) > 0)
+  if (key === undefined || (configs.get('queue.order') ?? clusterDefaults(image).get('queue.order')) === 'fair')
+    return null
+  const hint = `Set queue.order=fair, or unset ${key}.`
+  return new StratalogError('INVALID_CONFIG', `${key} requires queue.order=fair`, { hint, metadata: { key } })
 }
 
 /**

@@ -5,6 +5,7 @@
  * mark needs nothing before the begin mark. A checkpoint without an end mark (its leader failed) is ignored.
  */
 import { invariant } from '@stratalog/proto'
+import { OFFSETS_SEGMENT_MS } from '../metadata/offsets-topic.ts'
 import type { CheckpointMark, CoordinatorRecord } from './consumer-groups/group-records.ts'
 
 export interface AppliedPosition {
@@ -16,11 +17,21 @@ export interface AppliedPosition {
   readonly begun: { readonly checkpointId: number; readonly offset: number } | null
   /** The start offset of the last complete checkpoint. The log below it is no longer needed. */
   readonly neededFrom: number
+  /**
+   * Set while the log or the store's files may contain a delayed job that was removed or enqueued. A checkpoint is then
+   * due at `dueMs`, and again until one has begun at `lastDueMs` or later. Absent in a row of release 0.5.0.
+   */
+  readonly erasure?: { readonly dueMs: number; readonly lastDueMs: number } | null
+}
+
+export function positionAfterRemoval(position: AppliedPosition, nowMs: number): AppliedPosition {
+  const lastDueMs = nowMs + OFFSETS_SEGMENT_MS
+  return { ...position, erasure: { dueMs: position.erasure?.dueMs ?? lastDueMs, lastDueMs } }
 }
 
 /** Returns the position before any record is applied. */
 export function initialAppliedPosition(logStartOffset: number): AppliedPosition {
-  return { foldedEnd: logStartOffset, bytesSinceCheckpoint: 0, begun: null, neededFrom: logStartOffset }
+  return { foldedEnd: logStartOffset, bytesSinceCheckpoint: 0, begun: null, neededFrom: logStartOffset, erasure: null }
 }
 
 /** Whether the record marks the beginning or end of a checkpoint. Such marks are not part of the group state. */
@@ -39,7 +50,11 @@ export function positionAfterMark(
 ): AppliedPosition {
   if (type === 'checkpoint-begin') return { ...position, begun: { checkpointId, offset } }
   if (position.begun?.checkpointId !== checkpointId) return position
-  return { ...position, bytesSinceCheckpoint: 0, begun: null, neededFrom: position.begun.offset }
+  const next = { ...position, bytesSinceCheckpoint: 0, begun: null, neededFrom: position.begun.offset }
+  // A checkpoint's id is the time at which it began.
+  if (!position.erasure || checkpointId < position.erasure.dueMs) return next
+  const { lastDueMs } = position.erasure
+  return { ...next, erasure: checkpointId >= lastDueMs ? null : { dueMs: lastDueMs, lastDueMs } }
 }
 
 export function positionAfterBatch(position: AppliedPosition, endOffset: number, sizeBytes: number): AppliedPosition {

@@ -57,14 +57,14 @@ export class CheckpointWriter {
   }
 
   /**
-   * Begins a checkpoint if the log has grown enough. `foldedEnd` is the offset up to which the log is applied.
+   * Begins a checkpoint if the log has grown enough, or must lose removed jobs. `foldedEnd` is the offset up to which the log is applied.
    * @returns whether a checkpoint was begun.
    */
-  maybeBegin({ foldedEnd, bytesSinceCheckpoint }: AppliedPosition): boolean {
-    const { shard, bytesMin } = this.#options
+  maybeBegin({ foldedEnd, bytesSinceCheckpoint, erasure }: AppliedPosition): boolean {
+    const { shard, bytesMin, clock } = this.#options
     if (this.#lastCheckpointEnd === null || foldedEnd < this.#lastCheckpointEnd) return false
-    if (bytesSinceCheckpoint <= Math.max(bytesMin, LOG_GROWTH_FACTOR * (shard.stateBytes + this.#delayedJobBytes)))
-      return false
+    const bytesMax = Math.max(bytesMin, LOG_GROWTH_FACTOR * (shard.stateBytes + this.#delayedJobBytes))
+    if (bytesSinceCheckpoint <= bytesMax && !(erasure && clock.nowMs() >= erasure.dueMs)) return false
     this.#lastCheckpointEnd = null
     this.#changedJobs = new Set()
     // The end of the term aborts the checkpoint; the next leader starts another.
@@ -104,6 +104,7 @@ export class CheckpointWriter {
     for await (const record of store.delayedRecords()) {
       jobs.pending.push(record)
       if (record.type === 'delayed-job' && record.value !== null) jobs.bytes += bytesOf(record.value)
+      if (record.type === 'job-dispatch') for (const { value } of record.value?.jobs ?? []) jobs.bytes += bytesOf(value)
       if (jobs.pending.length >= CHUNK_JOBS_MAX || jobs.bytes - jobs.appendedBytes >= CHUNK_BYTES_MAX)
         await append(takeUnchanged())
     }

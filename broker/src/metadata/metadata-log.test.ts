@@ -94,6 +94,8 @@ async function rowsOf(disk: MemoryStore): Promise<Map<string, Buffer>> {
 
 /** A store that simulates a power failure at a batch of operations, before or after it reaches the disk. */
 class PoweredStore implements KeyValueStore {
+  readonly getMany = (keys: readonly string[]) => Promise.all(keys.map((key) => this.get(key)))
+  readonly compact = async () => undefined
   readonly #disk: MemoryStore
   readonly #stopAt: number
   readonly #when: 'before' | 'after'

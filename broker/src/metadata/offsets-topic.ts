@@ -8,6 +8,12 @@
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
 /**
+ * The age at which a segment is closed. A checkpoint that begins this long after a job was removed therefore lets the
+ * segments with that job be deleted.
+ */
+export const OFFSETS_SEGMENT_MS: number = 6 * 3_600_000
+
+/**
  * Retention is off, because the coordinators trim the log after each checkpoint. Segments are small, because only whole
  * segments are deleted.
  */

@@ -108,9 +108,9 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
     effect: 'partitions with over 1,000 such jobs deliver no new ones',
   },
   'retrying-jobs': {
-    subject: 'jobs that await a retry',
-    limit: 'one for each 400 bytes of the memory limit',
-    effect: 'further ones count as jobs in flight',
+    subject: 'jobs that await a retry or their key, and indexed job ids',
+    limit: 'a quarter of the memory limit',
+    effect: 'further retries count as jobs in flight, further keys wait, and searches by id fail',
   },
   'removed-jobs': {
     subject: 'removed jobs that their group has not reached',

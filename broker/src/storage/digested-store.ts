@@ -41,6 +41,14 @@ export class DigestedStore implements KeyValueStore {
     return this.#store.get(key)
   }
 
+  getMany(keys: readonly string[]): Promise<(Buffer | null)[]> {
+    return this.#store.getMany(keys)
+  }
+
+  compact(range: KeyRange): Promise<void> {
+    return this.#store.compact(range)
+  }
+
   iterate(range: KeyRange): AsyncIterable<readonly [string, Buffer]> {
     return this.#store.iterate(range)
   }

@@ -21,6 +21,8 @@ export interface KeyRange {
 export interface KeyValueStore {
   /** Null if absent. Errors: STORE_VALUE_CORRUPT, STORE_FAILED. */
   get(key: string): Promise<Buffer | null>
+  /** Like {@link get}, for many keys in one call. */
+  getMany(keys: readonly string[]): Promise<(Buffer | null)[]>
   /** Applies all operations or none. Durability: fsynced with `sync`, else page cache. Errors: STORE_FAILED. */
   batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void>
   /**
@@ -28,6 +30,8 @@ export interface KeyValueStore {
    * snapshot. Errors: STORE_VALUE_CORRUPT, STORE_FAILED.
    */
   iterate(range: KeyRange): AsyncIterable<readonly [key: string, value: Buffer]>
+  /** Removes the deleted and replaced values of a range from the files. Errors: STORE_FAILED. */
+  compact(range: KeyRange): Promise<void>
   /**
    * Reopens the store. Must be called after a failed write, or later writes may be lost at the next startup.
    *
@@ -41,8 +45,6 @@ export interface KeyValueStore {
 
 /** A store on a disk, which may lose or corrupt rows without an error. */
 export interface PersistentStore extends KeyValueStore {
-  /** Like {@link get}, for many keys in one call. */
-  getMany(keys: readonly string[]): Promise<(Buffer | null)[]>
   /** Moves the files of a corrupt store away, and continues without any row. Errors: STORE_OPEN_FAILED. */
   setAside(): Promise<void>
 }

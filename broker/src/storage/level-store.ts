@@ -40,6 +40,8 @@ const VALUE_VERSION = 1
 const VALUE_OVERHEAD_BYTES = 5
 
 type Database = Level<string, Buffer>
+/** The type `Level` has only the methods that browsers support too. */
+type Compactable = Database & { compactRange(from: string, to: string): Promise<void> }
 
 interface RowIterator {
   nextv(count: number): Promise<[key: string, sealed: Buffer][]>
@@ -146,6 +148,18 @@ export class LevelStore implements PersistentStore {
     } finally {
       await (iterator as RowIterator | null)?.close()
     }
+  }
+
+  /** The bounds of the range must not be keys of rows. */
+  async compact({ from, to }: KeyRange): Promise<void> {
+    const compactRange = (): Promise<void> => this.#read((handle) => (handle as Compactable).compactRange(from, to))
+    await compactRange()
+    // LevelDB rewrites a file of its last level only if a file above overlaps it.
+    await this.batch(
+      [from, to].map((key) => ({ kind: 'delete', key })),
+      { sync: false },
+    )
+    await compactRange()
   }
 
   reopen(): Promise<void> {

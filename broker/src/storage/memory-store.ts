@@ -53,6 +53,8 @@ export class MemoryStore implements KeyValueStore {
     }
   }
 
+  async compact(): Promise<void> {}
+
   async *iterate({ from, to }: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
     this.#sortedKeys ??= [...this.#rows.keys()].sort()
     const rows: (readonly [string, Buffer])[] = []

@@ -87,10 +87,22 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   /** Waits while the store cannot be read. */
-  async get(key: string): Promise<Buffer | null> {
+  get(key: string): Promise<Buffer | null> {
+    return this.#read(() => this.#options.store.get(key))
+  }
+
+  getMany(keys: readonly string[]): Promise<(Buffer | null)[]> {
+    return this.#read(() => this.#options.store.getMany(keys))
+  }
+
+  compact(range: KeyRange): Promise<void> {
+    return this.#options.store.compact(range)
+  }
+
+  async #read<Result>(read: () => Promise<Result>): Promise<Result> {
     for (;;) {
       try {
-        return await this.#options.store.get(key)
+        return await read()
       } catch (error) {
         await this.#waitUntilReadable(error)
       }

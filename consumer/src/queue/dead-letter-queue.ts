@@ -8,6 +8,7 @@ import {
   DEAD_LETTER_HEADERS,
   DEAD_LETTER_STACK_HEADER,
   DEAD_SUFFIX,
+  deadLetterRef,
   type OptionNames,
   QueueAdminService,
 } from '@stratalog/proto'
@@ -33,12 +34,11 @@ export interface DeadLetter extends PeekedJob<Buffer> {
 }
 
 export interface RedriveOptions extends QueueCallOptions {
-  /** Ids of dead letters, as `peek` returns them. Unknown ids are skipped. Default: all current dead letters. */
+  /** Ids of dead letters, as `peek` or `put` returns them. Unknown ids are skipped. Default: all current dead letters. */
   readonly ids?: readonly string[] | undefined
 }
 
 const REDRIVE_OPTIONS: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
-const DEAD_LETTER_ID_PATTERN = /^\d+@\d+$/
 /** Maximum dead letters per redrive request. */
 const REDRIVE_COUNT_MAX = 1000
 
@@ -137,7 +137,7 @@ export class DeadLetterQueue<_Value = unknown> {
 function checkedIds(ids: readonly string[]): string[] {
   if (ids === null) throw invalidValue('ids', ids, 'a list of ids of dead letters')
   return Array.from(new Set(ids), (id) => {
-    if (typeof id === 'string' && DEAD_LETTER_ID_PATTERN.test(id)) return id
+    if (typeof id === 'string' && id !== '') return deadLetterRef(id)
     throw invalidValue('ids', id, "a list of ids of dead letters, such as '0@12'")
   })
 }

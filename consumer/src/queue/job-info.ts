@@ -1,5 +1,5 @@
 /** Read-only views of jobs, as returned by `peek`, `getJob` and the listings. */
-import { bufferOf, stratalog } from '@stratalog/proto'
+import { bufferOf, jobIdOf, stratalog } from '@stratalog/proto'
 import type { Job } from './job.ts'
 import { attemptOf, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
 import type { JobValues, StoredJob } from './job-values.ts'
@@ -64,7 +64,7 @@ export class JobDecoder<T> {
   toPeekedJob(message: JobMessage): PeekedJob<T> {
     const headers = headersOf(message.headers)
     const fields = {
-      id: idOf(message.delivery!),
+      id: jobIdOf(this.#values.queue, idOf(message.delivery!), headers),
       putId: putIdOf(headers),
       key: bufferOf(message.key)?.toString() ?? null,
       headers,

@@ -9,14 +9,14 @@ export type StoredJob = Pick<JobMessage, 'value' | 'headers'>
 
 export class JobValues<T> {
   readonly #calls: QueueCalls
-  readonly #queue: string
+  readonly queue: string
   readonly #serde: Deserialize<T>
   readonly #deserializer: AsyncDeserializer<T> | null
   readonly #readers = new WeakMap<StoredJob, () => T>()
 
   constructor(calls: QueueCalls, queue: string, serde: Deserialize<T>) {
     this.#calls = calls
-    this.#queue = queue
+    this.queue = queue
     this.#serde = serde
     this.#deserializer = serde.bindDeserializer?.({ client: calls.client, part: 'value', signal: calls.ended }) ?? null
   }
@@ -37,7 +37,7 @@ export class JobValues<T> {
   ): Promise<void> {
     const deserializer = this.#deserializer
     if (deserializer === null) return
-    const topic = this.#queue
+    const topic = this.queue
     const withValues = jobs.filter((job): job is StoredJob => Boolean(job?.value))
     const fields = withValues.map((job) => ({ bytes: bufferOf(job.value)!, headers: headersOf(job.headers) }))
     const readers = await this.#calls.abortable(callerSignal, (signal) =>
@@ -54,10 +54,10 @@ export class JobValues<T> {
     const bytes = bufferOf(job.value)
     if (bytes === null) return null as T
     try {
-      return this.#deserializer === null ? this.#serde.deserialize(bytes, this.#queue) : this.#readers.get(job)!()
+      return this.#deserializer === null ? this.#serde.deserialize(bytes, this.queue) : this.#readers.get(job)!()
     } catch (cause) {
-      const text = `job ${id} of ${this.#queue} cannot be read: ${messageOf(cause)}`
-      throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: this.#queue })
+      const text = `job ${id} of ${this.queue} cannot be read: ${messageOf(cause)}`
+      throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: this.queue })
     }
   }
 }

@@ -5,7 +5,6 @@
  * - Any other job goes through the producer.
  */
 
-import { randomUUID } from 'node:crypto'
 import {
   type AsyncSerializer,
   invalidOption,
@@ -16,17 +15,9 @@ import {
   withAbort,
 } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
-import {
-  isStratalogError,
-  JOB_HEADERS,
-  jobPlacement,
-  messageOf,
-  QueuesService,
-  StratalogError,
-  type stratalog,
-} from '@stratalog/proto'
+import { isStratalogError, JOB_HEADERS, jobPlacement, messageOf, StratalogError } from '@stratalog/proto'
 import type { RecordBytes } from '@stratalog/proto/records'
-import { retrying } from '@stratalog/proto/waiting'
+import { MergedPuts, type PutResult, putDelayed } from './delayed-puts.ts'
 import { bytesOf, headerMessages, idOf } from './job-messages.ts'
 import { type JobRecord, tracePut } from './job-tracing.ts'
 import { KeyOrder, waitForTurn } from './key-order.ts'
@@ -123,28 +114,6 @@ class JobSerializer<T> {
   }
 }
 
-type DelayedJob = stratalog.v1.DelayedJob.$Properties
-
-interface DelayRequest {
-  readonly queue: string
-  readonly records: readonly JobRecord[]
-  readonly timing: JobTiming
-  /** 0 = normal, 1 = high, 2 = low. */
-  readonly priority: number
-  readonly signal: AbortSignal | undefined
-}
-
-/** Limits of one request; the broker accepts 4 MiB. */
-const REQUEST_MAX = { count: 1000, bytes: 3 * 1024 * 1024 }
-const JOB_OVERHEAD_BYTES = 200
-/**
- * Maximum time that `put` waits for a job that is already due to be enqueued, for example while the queue is full. The
- * job is durable even if the wait times out.
- */
-const PENDING_MS_MAX = 120_000
-/** Maximum time for retries. It must stay below the five minutes for which the broker deduplicates a request. */
-const RETRY_TIMEOUT_MS_MAX = 120_000
-
 /** Maximum retries of a put whose queue is deleted or re-created while the put is in flight. */
 const RECREATIONS_MAX = 3
 const NORMAL_PARTITION = PRIORITIES.indexOf('normal')
@@ -156,6 +125,8 @@ export class JobWriter<T> {
   readonly #queue: string
   readonly #serializer: JobSerializer<T>
   readonly #order = new KeyOrder()
+  /** By route. */
+  readonly #merged: Readonly<Record<string, MergedPuts | undefined>>
   #producer: Producer | null = null
 
   constructor(calls: QueueCalls, setup: QueueSetup, queue: string, serde: Serialize<T>) {
@@ -163,22 +134,23 @@ export class JobWriter<T> {
     this.#setup = setup
     this.#queue = queue
     this.#serializer = new JobSerializer(calls, queue, serde)
+    this.#merged = { due: new MergedPuts(calls, queue), delayed: new MergedPuts(calls, queue) }
   }
 
-  /** @returns the ids of the jobs. */
-  async put(values: readonly T[], rawOptions: PutOptions | undefined): Promise<string[]> {
+  async put(values: readonly T[], rawOptions: PutOptions | undefined): Promise<PutResult[]> {
     const options = rawOptions === undefined ? DEFAULT_PUT_OPTIONS : resolvePutOptions(rawOptions, values.length)
     const { key, signal } = options
     const serialized = this.#serializer.serialize(values, signal)
     const records = this.#recordsOf(serialized instanceof Promise ? await serialized : serialized, options)
-    const turn = key === null ? null : this.#order.registerPut(String(key), routeOf(options))
+    const route = routeOf(options, values.length)
+    const turn = key === null ? null : this.#order.registerPut(String(key), route)
     try {
       if (turn?.start) await waitForTurn(turn.start, signal)
       for (let attempt = 0; ; attempt++) {
         await this.#setup.ensure(this.#setupRequest(options, attempt > 0))
         this.#checkSupport(options)
         try {
-          const ids = await this.#send(records, options)
+          const ids = await this.#send(records, options, route)
           // The producer may have written to a re-created topic, which is not configured as a queue yet.
           if (!this.#setup.isCurrent) await this.#setup.ensure({ signal }).catch(() => undefined)
           return ids
@@ -265,18 +237,20 @@ export class JobWriter<T> {
     }
   }
 
-  async #send(records: readonly JobRecord[], options: ResolvedPutOptions): Promise<string[]> {
+  async #send(records: readonly JobRecord[], options: ResolvedPutOptions, route: string | null): Promise<PutResult[]> {
     const { timing, queueFullTimeoutMs, signal } = options
     const { client } = this.#calls
     if (records.length === 0) return []
     if (timing !== null) {
       const priority = PRIORITIES.indexOf(options.priority ?? 'normal')
-      const request = { queue: this.#queue, timing, priority, signal }
-      return await tracePut(
-        records,
-        (traced) => delayJobs(this.#calls, { ...request, records: traced }),
-        isSchedule(timing),
-      )
+      const send = async (traced: readonly JobRecord[]): Promise<PutResult[]> => {
+        const jobs = traced.map(({ key, value, headers }) => {
+          return { ...timing, priority, key: bytesOf(key), value: bytesOf(value), headers: headerMessages(headers) }
+        })
+        const merged = this.#merged[route ?? '']
+        return merged ? [await merged.put(jobs[0]!)] : await putDelayed(this.#calls, this.#queue, jobs, signal)
+      }
+      return await tracePut(records, send, isSchedule(timing))
     }
     const partitioned = this.#withPriorityPartition(records, options)
     if (queueFullTimeoutMs !== null) {
@@ -303,11 +277,15 @@ export class JobWriter<T> {
 }
 
 /**
- * Returns the put's route for KeyOrder: concurrent puts with the same non-null route keep their order. Only the
- * producer keeps that order, and only within a partition, so the route is the priority, which selects the partition.
+ * Returns the put's route for KeyOrder: concurrent puts with the same non-null route keep their order. The producer keeps
+ * it within a partition, which the priority selects. Single jobs for the coordinator keep it in MergedPuts, where those
+ * that are due, and may have to wait for a full queue, are apart from the others.
  */
-function routeOf({ timing, queueFullTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
-  return timing === null && queueFullTimeoutMs === null ? priority : null
+function routeOf(options: ResolvedPutOptions, jobCount: number): string | null {
+  const { timing, queueFullTimeoutMs, priority = 'normal', signal } = options
+  if (timing === null) return queueFullTimeoutMs === null ? priority : null
+  if (jobCount !== 1 || signal !== undefined || isSchedule(timing)) return null
+  return timing.delayMs === 0 && timing.atMs <= Date.now() ? 'due' : 'delayed'
 }
 
 /** Whether all jobs of a put failed because their topic or partition is gone. */
@@ -316,71 +294,8 @@ function wasQueueMissing(error: unknown): boolean {
   return results.every(isQueueMissing)
 }
 
-/**
- * Stores the jobs and returns their ids. A long list is sent in several requests. If a later request fails, the error's
- * `metadata.storedCount` is the number of jobs already stored.
- * The coordinator recognizes a repeated request by its id, so a retry cannot duplicate a job.
- */
-async function delayJobs(calls: QueueCalls, request: DelayRequest): Promise<string[]> {
-  const { records, timing, priority } = request
-  const jobs = records.map(({ key, value, headers }) => {
-    return { ...timing, priority, key: bytesOf(key), value: bytesOf(value), headers: headerMessages(headers) }
-  })
-  const ids: string[] = []
-  try {
-    for (const part of splitIntoRequests(jobs)) {
-      ids.push(...(await calls.abortable(request.signal, (signal) => send(calls, request, part, signal))))
-    }
-    return ids
-  } catch (error) {
-    if (ids.length === 0 || !isStratalogError(error)) throw error
-    const text = `the first ${ids.length} of ${jobs.length} jobs were stored; then: ${error.message}`
-    const metadata = { ...error.metadata, storedCount: String(ids.length) }
-    throw new StratalogError(error.code, text, { cause: error, hint: error.hint, metadata })
-  }
-}
-
 function isSchedule({ everyMs, cron }: JobTiming): boolean {
   return everyMs > 0 || cron !== ''
-}
-
-async function send(
-  { client }: QueueCalls,
-  { queue }: DelayRequest,
-  jobs: DelayedJob[],
-  signal: AbortSignal,
-): Promise<string[]> {
-  const request = { queue, jobs, requestId: randomUUID() }
-  const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_TIMEOUT_MS_MAX)
-  const untilMs = performance.now() + PENDING_MS_MAX
-  for (;;) {
-    const call = () => client.call(QueuesService.delayJobs, request, { signal })
-    const { ids, pending } = await retrying(retryTimeoutMs, signal, call)
-    // Repeat the request until a due job is in the log. Otherwise a later put with the same key would overtake it.
-    if (!pending || performance.now() >= untilMs) return ids
-  }
-}
-
-function* splitIntoRequests(jobs: readonly DelayedJob[]): Generator<DelayedJob[]> {
-  let part: DelayedJob[] = []
-  let partBytes = 0
-  for (const job of jobs) {
-    const bytes = sizeOf(job)
-    if (part.length === REQUEST_MAX.count || (part.length > 0 && partBytes + bytes > REQUEST_MAX.bytes)) {
-      yield part
-      part = []
-      partBytes = 0
-    }
-    part.push(job)
-    partBytes += bytes
-  }
-  yield part
-}
-
-function sizeOf({ key, value, headers }: DelayedJob): number {
-  let bytes = JOB_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers ?? []) bytes += Buffer.byteLength(header.key ?? '') + (header.value?.length ?? 0)
-  return bytes
 }
 
 function checkedBytes(bytes: RecordBytes): RecordBytes {

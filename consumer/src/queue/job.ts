@@ -2,7 +2,7 @@
 
 import { type BackoffOptions, backoffDelayMs, type Client, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
-import { bufferOf, checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
+import { bufferOf, checkOptions, isStratalogError, jobIdOf, type OptionNames, StratalogError } from '@stratalog/proto'
 import { plainJsonText } from '@stratalog/proto/input-values'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { describeError } from '../handler-error.ts'
@@ -85,9 +85,10 @@ export class Job<T> {
     this.#message = message
     this.#held = { delivery, lose: (error) => this.#onLockLost(error) }
     this.#held.onLongHold = (heldMs) => this.#warnOfLongHold(heldMs)
-    this.id = idOf(delivery)
+    const headers = headersOf(message.headers)
+    this.id = jobIdOf(origin.values.queue, idOf(delivery), headers)
     this.key = bufferOf(message.key)?.toString() ?? null
-    this.headers = headersOf(message.headers)
+    this.headers = headers
     this.putId = putIdOf(this.headers)
     this.attempt = attemptOf(message)
     this.deliveryCount = delivery.attempt

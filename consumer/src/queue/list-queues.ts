@@ -8,8 +8,8 @@ import { QueueCalls } from './queue-calls.ts'
 export interface QueueSummary {
   readonly name: string
   readonly partitionCount: number
-  /** `key` if the queue is ordered by key; `put` if jobs are delivered in the order in which they were enqueued. */
-  readonly order: 'put' | 'key'
+  /** As the option of `createQueue`, with `put` for `fifo`. */
+  readonly order: 'put' | 'key' | 'fair'
   readonly priorities: boolean
   /** The number of schedules and of delayed jobs that are not due; null while their coordinator is unavailable. */
   readonly scheduled: number | null
@@ -59,7 +59,7 @@ function summaryOf(message: stratalog.v1.QueueSummary): QueueSummary {
   return {
     name: message.queue,
     partitionCount: message.partitionCount,
-    order: message.byKey ? 'key' : 'put',
+    order: message.byKey ? 'key' : message.fair ? 'fair' : 'put',
     priorities: message.priorities,
     scheduled: nullIfUnknown(message.scheduled),
     dead: nullIfUnknown(message.dead),

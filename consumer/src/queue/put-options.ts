@@ -59,8 +59,8 @@ export interface PutOptions {
   readonly overlap?: 'allow' | 'skip'
   /**
    * An id of 1..255 characters, which handlers see as `job.putId`. A job is dropped if another job with the same id was
-   * enqueued in the last five minutes. A delayed job or schedule instead replaces a pending one with the same id, and
-   * can be removed with `cancel`.
+   * enqueued in the last five minutes, and has neither failed nor been removed; `putIfAbsent` reports that. A delayed
+   * job or schedule instead replaces a pending one with the same id, and can be removed with `cancel`.
    */
   readonly id?: string
   /**
@@ -70,6 +70,11 @@ export interface PutOptions {
    */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
+}
+
+export interface PutIfAbsentOptions
+  extends Omit<PutOptions, 'delayMs' | 'at' | 'everyMs' | 'cron' | 'timeZone' | 'overlap' | 'timeoutMs'> {
+  readonly id: string
 }
 
 export interface ResolvedPutOptions {
@@ -145,6 +150,14 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
   if (jobCount > 1 && fullTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
   const signal = checkedSignal(options.signal)
   return { key, priority, headers: allHeaders(options), timing, queueFullTimeoutMs: fullTimeoutMs, signal }
+}
+
+/** Errors: INVALID_CONFIG. */
+export function checkPutIfAbsent(options: PutOptions): void {
+  checkOptions('putIfAbsent', options, PUT_OPTION_NAMES)
+  if (options?.id === undefined) throw invalidValue('id', undefined, 'given')
+  const time = (['delayMs', 'at', 'everyMs', 'cron'] as const).find((name) => options[name] !== undefined)
+  if (time !== undefined) throw invalidValue(time, options[time], 'given to put, where it replaces the waiting job')
 }
 
 function allHeaders({ headers, ttlMs, attempts, backoff, overlap }: PutOptions): JobHeaders {

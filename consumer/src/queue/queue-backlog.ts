@@ -1,8 +1,10 @@
 /** Inspects and removes the jobs of a queue. A queue that does not exist is treated as empty, and is not created. */
 import { checkedInteger, delay, type NumberRange } from '@stratalog/client'
 import {
+  bufferOf,
   checkOptions,
   DEAD_SUFFIX,
+  deadLetterRef,
   type OptionNames,
   QueueAdminService,
   QueuesService,
@@ -28,6 +30,13 @@ export interface QueueStats {
   /** When the oldest unfinished job was put, ms since 1970; null if there is none. */
   readonly oldestAt: number | null
   readonly waitingWorkers: number
+  /** Present if the queue has fair order, and the user may read its topic. */
+  readonly largestKeys?: {
+    /** The ten keys with the most ready jobs, largest first. */
+    readonly keys: readonly { readonly key: string | null; readonly ready: number; readonly taken: number }[]
+    /** Ready jobs whose keys the coordinator has not read yet. */
+    readonly unread: number
+  }
 }
 
 export interface ListJobsOptions extends QueueCallOptions {
@@ -73,7 +82,12 @@ export class QueueBacklog<T> {
     const description = await this.describe(signal)
     if (description === null) await onMissing?.(signal)
     if (description === null) return { ...EMPTY_STATS, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
-    const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = description
+    const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers, largestKeys } = description
+    const keys = largestKeys?.keys.map((each) => ({
+      key: bufferOf(each.key)?.toString() ?? null,
+      ready: each.ready,
+      taken: each.taken,
+    }))
     return {
       ready,
       taken,
@@ -82,6 +96,7 @@ export class QueueBacklog<T> {
       waitingWorkers,
       dead: nullIfUnknown(dead),
       oldestAt: nullIfUnknown(oldestAtMs),
+      ...(largestKeys && { largestKeys: { keys: keys!, unread: largestKeys.unread } }),
     }
   }
 
@@ -134,7 +149,7 @@ export class QueueBacklog<T> {
   }
 
   async getJob(id: string, options: QueueCallOptions): Promise<JobInfo<T> | ScheduledJob<T> | null> {
-    const request = { ...this.#target, id: checkedId('id', id) }
+    const request = { ...this.#target, id: this.#refOf(id) }
     const signal = signalOf('getJob', options)
     const response = await this.#calls.callIfExists(QueueAdminService.getJob, request, signal)
     await this.#values.load([response?.job?.job, response?.delayed?.job], signal)
@@ -143,7 +158,7 @@ export class QueueBacklog<T> {
   }
 
   async removeJob(id: string, options: QueueCallOptions): Promise<boolean> {
-    const request = { ...this.#target, id: checkedId('id', id) }
+    const request = { ...this.#target, id: this.#refOf(id) }
     const signal = signalOf('removeJob', options)
     return (await this.#calls.callIfExists(QueueAdminService.removeJob, request, signal))?.removed ?? false
   }
@@ -156,6 +171,10 @@ export class QueueBacklog<T> {
 
   async purge(options: QueueCallOptions): Promise<void> {
     await this.#calls.callIfExists(QueuesService.purgeQueue, this.#target, signalOf('purge', options))
+  }
+
+  #refOf(id: string): string {
+    return this.#target.queue.endsWith(DEAD_SUFFIX) ? deadLetterRef(checkedId('id', id)) : checkedId('id', id)
   }
 
   async *#paginate<Item extends { readonly job?: StoredJob | null }>(

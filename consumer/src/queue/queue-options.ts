@@ -1,7 +1,13 @@
 /** Options of `createQueue` and `take`. */
 import { checkCloseTimeout, checkedInteger, jsonSerde, type NumberRange, type Serde } from '@stratalog/client'
-import { checkOptions, type OptionNames } from '@stratalog/proto'
-import { type Binding, type ControlChange, controlChangeOf, type RateLimit } from './control-options.ts'
+import { checkOptions, type OptionNames, type stratalog } from '@stratalog/proto'
+import {
+  type Binding,
+  type ControlChange,
+  controlChangeOf,
+  type RateLimit,
+  rateLimitChange,
+} from './control-options.ts'
 import { checkedBoolean, checkedName, checkedSignal, invalidValue } from './option-checks.ts'
 
 export interface QueueOptions<T> {
@@ -18,9 +24,11 @@ export interface QueueOptions<T> {
   readonly partitionCount?: number
   /**
    * With `fifo` (the default), jobs are delivered in the order in which they were put. With `key`, a job also waits
-   * until the earlier jobs with the same key are finished.
+   * until the earlier jobs with the same key are finished. With `fair`, the keys take turns.
    */
-  readonly order?: 'fifo' | 'key'
+  readonly order?: (typeof ORDERS)[number]
+  /** With fair order, the limits of each key. They replace those of an existing queue. Default: unchanged. */
+  readonly perKey?: KeyLimits
   /** Whether jobs may have priorities. Default: true if the queue is created by putting a job that has a priority. */
   readonly priorities?: boolean
   /** The group's rate limit, set when this `Queue` first takes jobs; null removes it. Default: unchanged. */
@@ -34,6 +42,14 @@ export interface QueueOptions<T> {
   readonly closeTimeoutMs?: number
 }
 
+/** They apply to all workers of a group together. Jobs without a key have no limits. */
+export interface KeyLimits {
+  /** The number of jobs that workers may hold; 1 to 1,000,000. Default: no limit. */
+  readonly concurrency?: number
+  /** The period is at most 24 h. Default: no limit. */
+  readonly rateLimit?: RateLimit | null
+}
+
 export interface TakeOptions {
   /** Maximum number of jobs to take. If set, the result is a list. */
   readonly count?: number
@@ -45,7 +61,8 @@ export interface TakeOptions {
 /** The topic settings that the application requested for the queue; undefined = no preference. */
 export interface QueueLayout {
   readonly partitionCount: number | undefined
-  readonly order: 'fifo' | 'key' | undefined
+  readonly order: QueueOptions<unknown>['order']
+  readonly perKey: stratalog.v1.KeyLimits.$Properties | null
   readonly priorities: boolean | undefined
 }
 
@@ -65,12 +82,16 @@ const QUEUE_OPTION_NAMES: OptionNames<QueueOptions<unknown>> = {
   serde: true,
   partitionCount: true,
   order: true,
+  perKey: true,
   priorities: true,
   rateLimit: true,
   bindings: 'list',
   closeTimeoutMs: true,
 }
 const TAKE_OPTION_NAMES: OptionNames<TakeOptions> = { count: true, waitMs: true, signal: true }
+const KEY_LIMIT_NAMES: OptionNames<KeyLimits> = { concurrency: true, rateLimit: true }
+const ORDERS = ['fifo', 'key', 'fair'] as const
+const KEY_CONCURRENCY: NumberRange = { default: 0, min: 1, max: 1_000_000 }
 const LOCK_MS: NumberRange = { default: 30_000, min: 1000, max: 12 * 3_600_000 }
 const PARTITIONS: NumberRange = { default: 0, min: 1, max: 10_000 }
 const COUNT: NumberRange = { default: 1, min: 1, max: 1000 }
@@ -80,8 +101,9 @@ const WAIT_MS: NumberRange = { default: Number.MAX_SAFE_INTEGER, min: 0, max: Nu
 export function resolveQueueOptions<T>(name: string, options: QueueOptions<T>): ResolvedQueueOptions<T> {
   checkOptions('createQueue', options, QUEUE_OPTION_NAMES)
   checkedName('name', name)
-  const { order } = options
-  if (order !== undefined && order !== 'fifo' && order !== 'key') throw invalidValue('order', order, "'fifo' or 'key'")
+  const { order, perKey } = options
+  if (order !== undefined && !ORDERS.includes(order)) throw invalidValue('order', order, "'fifo', 'key' or 'fair'")
+  if (perKey !== undefined && order !== 'fair') throw invalidValue('perKey', perKey, "given with order: 'fair'")
   return {
     group: checkedName('group', options.group ?? name),
     lockMs: checkedInteger('lockMs', options.lockMs, LOCK_MS),
@@ -89,11 +111,19 @@ export function resolveQueueOptions<T>(name: string, options: QueueOptions<T>): 
     layout: {
       partitionCount: checkedInteger('partitionCount', options.partitionCount, PARTITIONS) || undefined,
       order,
+      perKey: perKey === undefined ? null : keyLimitsOf(perKey),
       priorities: checkedBoolean('priorities', options.priorities),
     },
     controls: controlChangeOf(options),
     closeTimeoutMs: checkCloseTimeout(options.closeTimeoutMs, 'closeTimeoutMs'),
   }
+}
+
+function keyLimitsOf(limits: KeyLimits): stratalog.v1.KeyLimits.$Properties {
+  checkOptions('perKey', limits, KEY_LIMIT_NAMES)
+  const { max = 0, periodMs = 0 } = rateLimitChange(limits.rateLimit ?? null).rateLimit ?? {}
+  const concurrency = checkedInteger('perKey.concurrency', limits.concurrency, KEY_CONCURRENCY)
+  return { concurrency, rateMax: max, ratePeriodMs: periodMs }
 }
 
 /** Errors: INVALID_CONFIG. */

@@ -38,6 +38,7 @@ interface Waiter {
 
 /** The lowest feature level that this release supports. Below it, brokers ignore some options of a job. */
 const FEATURE_LEVEL_MIN = 5
+const FAIR_FEATURE_LEVEL = 6
 /** A queue that is in use notices new partitions and settings after about this time. */
 const REFRESH_INTERVAL_MS = 1000
 /** If a refresh is overdue by this long, enqueuing a high- or low-priority job first queries the queue's settings. */
@@ -168,14 +169,15 @@ export class QueueSetup {
     const isNew = (await this.lookUp(signal)) === null
     const includedWaiters = new Set(this.#waiters)
     if (includedWaiters.size === 0) return includedWaiters
-    const { partitionCount = 0, order, priorities: declaresPriorities } = this.#layout
+    const { partitionCount = 0, order, perKey, priorities: declaresPriorities } = this.#layout
     const wantsPriorities = ({ request }: Waiter): boolean =>
       request.priorities === 'required' || (isNew && request.priorities === 'preferred')
     const priorities = declaresPriorities || [...includedWaiters].some(wantsPriorities)
-    const request = { queue, partitionCount, byKey: order === 'key', priorities }
+    const request = { queue, partitionCount, byKey: order === 'key', fair: order === 'fair', perKey, priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
-    if (response.featureLevel < FEATURE_LEVEL_MIN) {
-      const message = `queues require feature level ${FEATURE_LEVEL_MIN}; the cluster is at level ${response.featureLevel}`
+    const [kind, levelMin] = order === 'fair' ? ['fair queues', FAIR_FEATURE_LEVEL] : ['queues', FEATURE_LEVEL_MIN]
+    if (response.featureLevel < levelMin) {
+      const message = `${kind} require feature level ${levelMin}; the cluster is at level ${response.featureLevel}`
       throw new StratalogError('INVALID_REQUEST', message, { hint: 'Run `stratalog cluster upgrade`.' })
     }
     const topic = await this.lookUp(signal)
@@ -208,7 +210,7 @@ function layoutWarnings(
     )
   }
   // The broker applies the requested settings or warns about them, but the request cannot express these two values.
-  if (requested.order === 'fifo') warnIfDifferent('order', configs['queue.order'] === 'key' ? 'key' : 'fifo')
+  if (requested.order === 'fifo') warnIfDifferent('order', configs['queue.order']?.replace('put', 'fifo') ?? 'fifo')
   if (requested.priorities === false) warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
   const hint = `See \`${cli`topic describe ${name}`}\`; \`stratalog topic alter\` changes the settings of a queue.`
   return messages.map((message) => ({ code: 'QUEUE_SETTINGS', message, hint, details: { queue: name } }))

@@ -33,7 +33,7 @@ import type { JobInfo, PeekedJob, ScheduledJob } from './job-info.ts'
 import { JobValues } from './job-values.ts'
 import { JobWriter } from './job-writer.ts'
 import { invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
-import type { PutOptions } from './put-options.ts'
+import { checkPutIfAbsent, type PutIfAbsentOptions, type PutOptions } from './put-options.ts'
 import { type ListJobsOptions, QueueBacklog, type QueueStats } from './queue-backlog.ts'
 import { QueueCalls, queueClosed } from './queue-calls.ts'
 import { type QueueOptions, type ResolvedQueueOptions, resolveQueueOptions, type TakeOptions } from './queue-options.ts'
@@ -100,16 +100,25 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
    */
   async put(value: T, options?: PutOptions): Promise<string> {
     try {
-      return (await this.#calls.track(() => this.#writer.put([value], options)))[0]!
+      return (await this.#calls.track(() => this.#writer.put([value], options)))[0] ?? options!.id!
     } catch (error) {
       throw error instanceof SendBatchError ? error.errors[0] : error
     }
   }
 
+  /**
+   * Like {@link put} with an id, and tells whether the job was enqueued.
+   * @returns false if it was dropped as a duplicate.
+   */
+  async putIfAbsent(value: T, options: PutIfAbsentOptions): Promise<boolean> {
+    checkPutIfAbsent(options)
+    return (await this.#calls.track(() => this.#writer.put([value], options)))[0] !== null
+  }
+
   /** Puts jobs in this order. Errors: SendBatchError, with the outcome of each job. */
   async putMany(values: readonly T[], options?: PutOptions): Promise<string[]> {
     if (!Array.isArray(values)) throw invalidValue('values', values, 'a list of jobs')
-    return await this.#calls.track(() => this.#writer.put(values, options))
+    return (await this.#calls.track(() => this.#writer.put(values, options))).map((id) => id ?? options!.id!)
   }
 
   /**

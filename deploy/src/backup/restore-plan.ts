@@ -201,7 +201,10 @@ function plannedGroups(
   // first worker connects it would count their offsets as waiting jobs.
   const fromLogStart = (progress: BackupQueueProgress): BackupQueueProgress => {
     const start = partitionsById.get(progress.topicId)?.[progress.partition]?.startOffset ?? 0
-    const openJobs = progress.openJobs.filter(([offset]) => offset >= start)
+    // An entry with a negative time also stands for the following offsets whose bits are set in its attempts.
+    const openJobs = progress.openJobs.filter(
+      ([offset, bits, atMs]) => offset + (atMs < 0 ? 32 - Math.clz32(bits) : 0) >= start,
+    )
     return { ...progress, endOffset: Math.max(progress.endOffset, start), openJobs }
   }
   for (const group of saved.map((each) => ({ ...each, queues: each.queues.map(fromLogStart) }))) {

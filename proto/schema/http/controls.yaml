@@ -24,11 +24,12 @@ schemas:
       errors: { type: array, items: { $ref: ApiError }, description: Why groups may be missing. }
   QueueSummary:
     type: object
-    required: [queue, partitionCount, byKey, priorities, scheduledCount, deadCount, groups]
+    required: [queue, partitionCount, byKey, fair, priorities, scheduledCount, deadCount, groups]
     properties:
       queue: { type: string }
       partitionCount: { type: integer }
       byKey: { type: boolean, description: Whether a job waits for the earlier jobs of its key. }
+      fair: { type: boolean, description: Whether the keys take turns. }
       priorities: { type: boolean }
       scheduledCount: { type: [integer, "null"], description: Delayed jobs and schedules. }
       deadCount:

@@ -79,7 +79,7 @@ schemas:
         {
           type: array,
           items: { type: string },
-          description: "`PARTITION@OFFSET` of 1 to 1,000 dead letters. Those that do not exist are skipped.",
+          description: "The ids of 1 to 1,000 dead letters. Those that do not exist are skipped.",
         }
       count: { type: integer, minimum: 1, maximum: 1000, description: The number of oldest dead letters to move. }
   RedriveResult:

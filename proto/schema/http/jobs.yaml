@@ -59,9 +59,10 @@ schemas:
       nextPageToken: { type: [string, "null"], description: Null on the last page. }
   JobEntry:
     type: object
-    required: [id, state, attempt, putAtMs]
+    required: [id, position, state, attempt, putAtMs]
     properties:
-      id: { type: string, description: "`PARTITION@OFFSET`." }
+      id: { type: string, description: See Job. }
+      position: { type: string, description: "`PARTITION@OFFSET` of its record." }
       putId: { type: string, description: The id with which the job or its schedule was put. }
       state: { type: string, enum: [ready, taken, delayed], description: "`delayed`: it waits for its retry backoff." }
       attempt:

@@ -259,6 +259,22 @@ schemas:
       oldestAtMs: { type: [integer, "null"], description: When the oldest unfinished job was enqueued. }
       waitingWorkerCount: { type: integer }
       controls: { $ref: QueueControls }
+      largestKeys: { $ref: LargestKeys }
+  LargestKeys:
+    description: Present if the queue has fair order, and the user may read its records.
+    type: object
+    required: [keys, unreadCount]
+    properties:
+      keys: { type: array, items: { $ref: KeyBacklog }, description: The ten keys with the most ready jobs. }
+      unreadCount: { type: integer, description: Ready jobs whose keys the coordinator has not read yet. }
+  KeyBacklog:
+    type: object
+    required: [readyCount, takenCount]
+    properties:
+      key: { type: [string, "null"] }
+      keyBase64: { type: string }
+      readyCount: { type: integer }
+      takenCount: { type: integer }
   PutAnswer:
     type: object
     required: [id]
@@ -268,6 +284,7 @@ schemas:
           type: string,
           description: "The job's partition and offset or, for a delayed job, the id with which to cancel it.",
         }
+      duplicate: { type: boolean, description: True if the job was dropped because its id is in use; else omitted. }
       warnings:
         {
           type: array,
@@ -292,10 +309,11 @@ schemas:
         }
   Job:
     type: object
-    required: [job, id, attempt, putAtMs]
+    required: [job, id, position, attempt, putAtMs]
     properties:
       job: { type: string, description: The handle with which to settle the job. It differs for each attempt. }
-      id: { type: string, description: The same for each attempt. }
+      id: { type: string, description: "The same for each attempt, among the dead letters, and after a redrive." }
+      position: { type: string, description: "`PARTITION@OFFSET` of its record." }
       putId: { type: string, description: The id with which the job or its schedule was put. }
       attempt:
         { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }

@@ -701,8 +701,10 @@ export interface FoundJob {
   delayed?: DelayedJob
 }
 export interface JobEntry {
-  /** `PARTITION@OFFSET`. */
+  /** See Job. */
   id: string
+  /** `PARTITION@OFFSET` of its record. */
+  position: string
   /** The id with which the job or its schedule was put. */
   putId?: string
   /** `delayed`: it waits for its retry backoff. */
@@ -872,8 +874,10 @@ export interface IsReadyParameters {}
 export interface Job {
   /** The handle with which to settle the job. It differs for each attempt. */
   job: string
-  /** The same for each attempt. */
+  /** The same for each attempt, among the dead letters, and after a redrive. */
   id: string
+  /** `PARTITION@OFFSET` of its record. */
+  position: string
   /** The id with which the job or its schedule was put. */
   putId?: string
   /** Deliveries that count against the limit of attempts; 0 before the first. */
@@ -975,6 +979,12 @@ export interface KeyAppendResult {
   baseOffset: number
   durability: 'memory' | 'replicated' | 'fsynced'
 }
+export interface KeyBacklog {
+  key?: string | null
+  keyBase64?: string
+  readyCount: number
+  takenCount: number
+}
 export interface KeyHistory {
   /** A record's offset is its version. */
   records: Record[]
@@ -1035,6 +1045,13 @@ export interface KeyName {
 export interface KeyRecord {
   version: number
   record: Record
+}
+/** Present if the queue has fair order, and the user may read its records. */
+export interface LargestKeys {
+  /** The ten keys with the most ready jobs. */
+  keys: KeyBacklog[]
+  /** Ready jobs whose keys the coordinator has not read yet. */
+  unreadCount: number
 }
 export interface Leader {
   leaderId: number | null
@@ -1252,6 +1269,8 @@ export interface PurgeTopicParameters {
 export interface PutAnswer {
   /** The job's partition and offset or, for a delayed job, the id with which to cancel it. */
   id: string
+  /** True if the job was dropped because its id is in use; else omitted. */
+  duplicate?: boolean
   /** Guarantees that the queue cannot give. Omitted if there are none. */
   warnings?: string[]
 }
@@ -1321,6 +1340,8 @@ export interface QueueSummary {
   partitionCount: number
   /** Whether a job waits for the earlier jobs of its key. */
   byKey: boolean
+  /** Whether the keys take turns. */
+  fair: boolean
   priorities: boolean
   /** Delayed jobs and schedules. */
   scheduledCount: number | null
@@ -1345,6 +1366,7 @@ export interface QueueState {
   oldestAtMs: number | null
   waitingWorkerCount: number
   controls: QueueControls
+  largestKeys?: LargestKeys
 }
 export interface Quorum {
   leaderId: number | null
@@ -1532,7 +1554,7 @@ export interface RedriveJobsParameters {
 }
 /** Either field, or neither for the oldest 1,000 dead letters. */
 export interface RedriveRequest {
-  /** `PARTITION@OFFSET` of 1 to 1,000 dead letters. Those that do not exist are skipped. */
+  /** The ids of 1 to 1,000 dead letters. Those that do not exist are skipped. */
   ids?: string[]
   /** The number of oldest dead letters to move. */
   count?: number

@@ -68,9 +68,12 @@ async function measureRow(bed: FeatureBed, { measure, measurePeer }: FeatureRow)
   }
 }
 
-async function startRedis(directory: string): Promise<Disposable & { readonly address: string; readonly pid: number }> {
+export async function startRedis(
+  directory: string,
+  ...settings: string[]
+): Promise<Disposable & { readonly address: string; readonly pid: number }> {
   const port = String((await freePorts(1))[0])
-  const args = ['--bind', '127.0.0.1', '--port', port, '--dir', directory, '--save', '']
+  const args = ['--bind', '127.0.0.1', '--port', port, '--dir', directory, '--save', '', ...settings]
   const server = spawn(...killedWithParent('redis-server', args), { stdio: 'ignore' })
   await withRetries(() => promisify(execFile)('redis-cli', ['-p', port, 'ping']))
   return { address: `127.0.0.1:${port}`, pid: server.pid!, [Symbol.dispose]: () => void server.kill() }

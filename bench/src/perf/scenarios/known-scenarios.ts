@@ -10,6 +10,7 @@ import { latencyScenario } from './latency.ts'
 import { metadataScenario } from './metadata.ts'
 import { physicalScenario } from './physical.ts'
 import { processesScenario } from './processes.ts'
+import { queuesScenario } from './queues.ts'
 import type { Scenario } from './scenario.ts'
 import { soakScenario } from './soak.ts'
 import { tableFreshnessScenario } from './table-freshness.ts'
@@ -26,6 +27,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'default-clients': defaultClientsScenario,
   failover: failoverScenario,
   features: featuresScenario,
+  queues: queuesScenario,
   'kafka-import': kafkaImportScenario,
   'key-calls': keyCallsScenario,
   'key-neighbours': keyNeighboursScenario,

@@ -1,5 +1,6 @@
 /** A group's stored progress in its queues, and its controls (pause, rate limit, bindings); see {@link QueueRecord}. */
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
+import { jobCountOf } from '../queues/stored-job.ts'
 import type { ControlsRecord, QueueRecord, UnfinishedJob } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { estimatedBytesOf } from './record-bytes.ts'
@@ -75,7 +76,7 @@ export class GroupQueues {
   finishedRange(topicId: string, partition: number): FinishedRange {
     const progress = this.get(topicId, partition)
     let openCount = 0
-    for (const { length } of progress?.pages.values() ?? []) openCount += length
+    for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) openCount += jobCountOf(job)
     return { endOffset: progress?.endOffset ?? 0, openCount }
   }
 

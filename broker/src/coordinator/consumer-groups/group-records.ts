@@ -144,7 +144,7 @@ export interface UnfinishedJob {
   readonly offset: number
   /** The delivery count, excluding the delivery in flight. */
   readonly attempts: number
-  /** The earliest redelivery time, ms since 1970; 0 = immediately. */
+  /** The earliest redelivery time, ms since 1970; 0 = immediately. See stored-job.ts for other values. */
   readonly notBeforeMs: number
 }
 
@@ -267,6 +267,8 @@ export interface JobDispatch {
   readonly producerId: number
   readonly sequence: number
   readonly jobIds: readonly string[]
+  /** The jobs themselves, in the same order, if they are not stored under their own keys. */
+  readonly jobs?: readonly { readonly dueMs: number; readonly sequence?: number; readonly value: DelayedJob }[]
 }
 
 /**

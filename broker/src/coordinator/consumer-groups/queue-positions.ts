@@ -1,10 +1,10 @@
 /** A consumer group's position in each partition of a queue. The group's backlog is computed from these positions. */
 import type { ParkedJobs } from '../queues/parked-jobs.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
-import { isFinishedAheadOfCursor, restoredJob } from '../queues/stored-job.ts'
+import { isFinishedAheadOfCursor, isSurplus, jobCountOf, restoredJob } from '../queues/stored-job.ts'
+import type { SurplusJobs } from '../queues/surplus-jobs.ts'
 import type { Group } from './group.ts'
 import type { QueueProgress } from './group-queues.ts'
-import type { UnfinishedJob } from './group-records.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
 
 /** A group's position in one partition, with counts of its open jobs: the unfinished ones below `nextOffset`. */
@@ -53,11 +53,13 @@ export function partitionPosition(
   nextOffset: number,
   openJobs: Iterable<OpenJobState>,
   nowMs: number,
+  surplus: Pick<SurplusJobs, 'count' | 'firstOffset'>,
   parked?: ParkedJobs,
 ): PartitionPosition {
-  const ready = parked?.dueCount(nowMs) ?? 0
-  const counts = { ready, taken: 0, delayed: (parked?.count ?? 0) - ready }
-  let firstOpenOffset = parked?.count ? parked.firstOffset : null
+  const dueCount = parked?.dueCount(nowMs) ?? 0
+  const counts = { ready: dueCount + surplus.count, taken: 0, delayed: (parked?.count ?? 0) - dueCount }
+  const firstOffset = Math.min(surplus.firstOffset, parked?.firstOffset ?? Number.POSITIVE_INFINITY)
+  let firstOpenOffset = Number.isFinite(firstOffset) ? firstOffset : null
   for (const { offset, isTaken, deadlineMs } of openJobs) {
     firstOpenOffset = Math.min(firstOpenOffset ?? offset, offset)
     if (isTaken) counts.taken++
@@ -88,10 +90,11 @@ export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog
 function storedPosition(progress: QueueProgress | null, nowMs: number): PartitionPosition {
   if (progress === null || progress.endOffset === null) return START_POSITION
   const { endOffset, pages } = progress
-  return partitionPosition(endOffset, openJobsOf(pages.values(), endOffset), nowMs)
-}
-
-function* openJobsOf(pages: Iterable<readonly UnfinishedJob[]>, endOffset: number): Generator<OpenJobState> {
-  for (const jobs of pages)
-    for (const job of jobs) if (job.offset < endOffset && !isFinishedAheadOfCursor(job)) yield restoredJob(job)
+  const entries = [...pages.values()].flat().filter((job) => job.offset < endOffset && !isFinishedAheadOfCursor(job))
+  const surplus = { count: 0, firstOffset: Number.POSITIVE_INFINITY }
+  for (const entry of entries.filter(isSurplus)) {
+    surplus.count += jobCountOf(entry)
+    surplus.firstOffset = Math.min(surplus.firstOffset, entry.offset)
+  }
+  return partitionPosition(endOffset, entries.filter((entry) => !isSurplus(entry)).map(restoredJob), nowMs, surplus)
 }

@@ -154,12 +154,13 @@ function encodeLiveValue({ type, value }: LiveRecord): Uint8Array {
     case 'queue-controls':
       return ControlsMessage.encode(controlsMessage(value)).finish()
     case 'delayed-job':
-      return DelayedJobMessage.encode({ ...value, headers: [...value.headers] }).finish()
+      return encodeDelayedJob(value)
     case 'job-dispatch':
       return JobDispatchMessage.encode({
         ...value,
         topicId: Buffer.from(value.topicId, 'hex'),
         jobIds: [...value.jobIds],
+        jobs: value.jobs?.map((job) => ({ ...job, value: encodeDelayedJob(job.value) })) ?? [],
       }).finish()
   }
 }
@@ -173,11 +174,15 @@ function stagedMessage({ offsets, memberId, jobs = [] }: StagedValue): stratalog
 }
 
 /** Encodes the unfinished jobs of one page, a fixed range of offsets. `places` are their indexes within the page. */
+function encodeDelayedJob(job: DelayedJob): Uint8Array {
+  return DelayedJobMessage.encode({ ...job, headers: [...job.headers] }).finish()
+}
+
 function pageMessage(jobs: readonly UnfinishedJob[]): stratalog.v1.QueuePageValue.$Properties {
   return {
     places: jobs.map(({ offset }) => offset % OFFSETS_PER_QUEUE_PAGE),
     attempts: jobs.some(({ attempts }) => attempts > 0) ? jobs.map(({ attempts }) => attempts) : [],
-    notBeforeMs: jobs.some(({ notBeforeMs }) => notBeforeMs > 0) ? jobs.map(({ notBeforeMs }) => notBeforeMs) : [],
+    notBeforeMs: jobs.some(({ notBeforeMs }) => notBeforeMs !== 0) ? jobs.map(({ notBeforeMs }) => notBeforeMs) : [],
   }
 }
 
@@ -284,8 +289,14 @@ function decodeDelayedJob(bytes: Uint8Array): DelayedJob {
 }
 
 function jobDispatch(bytes: Uint8Array): JobDispatch {
-  const { topicId, producerId, ...dispatch } = JobDispatchMessage.decode(bytes)
-  return { ...dispatch, topicId: topicIdOf(topicId), producerId: nonNegativeInteger(producerId, 'producer id') }
+  const { topicId, producerId, jobs, ...dispatch } = JobDispatchMessage.decode(bytes)
+  const carried = jobs.map(({ dueMs, sequence, value }) => ({ dueMs, sequence, value: decodeDelayedJob(value) }))
+  return {
+    ...dispatch,
+    ...(carried.length > 0 && { jobs: carried }),
+    topicId: topicIdOf(topicId),
+    producerId: nonNegativeInteger(producerId, 'producer id'),
+  }
 }
 
 function partitionKey(key: stratalog.v1.OffsetKey) {
@@ -308,7 +319,7 @@ function decodeOpenJobs(page: number, bytes: Uint8Array): UnfinishedJob[] {
     return {
       offset: page * OFFSETS_PER_QUEUE_PAGE + index,
       attempts: attempts[i] ?? 0,
-      notBeforeMs: nonNegativeInteger(notBeforeMs[i] ?? 0, 'time'),
+      notBeforeMs: notBeforeMs[i] ?? 0,
     }
   })
 }

@@ -127,12 +127,15 @@ export class ActiveCoordinator {
   /** The pending {@link whenApplied} calls, sorted by end offset. */
   readonly #appliedWaits: Array<{ readonly endOffset: number; readonly resolve: () => void }> = []
   #appliedEnd: number
+  #position: AppliedPosition | null = null
   #hasEnded = false
   #cancelRetry: (() => void) | null = null
   readonly #endListeners = new Set<(error: StratalogError) => void>()
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
   /** The leader epoch of this term. */
   readonly epoch: number
+  /** The monotonic time at which this term began. */
+  readonly startMs: number
   /** The error for heartbeats that would be parked; null until {@link failParkedHeartbeats} is called. */
   #parkingError: StratalogError | null = null
 
@@ -140,6 +143,7 @@ export class ActiveCoordinator {
     const { shard, log, clock, topics, checkpointBytesMin, onFailed } = options
     this.#options = options
     this.epoch = log.leaderEpoch
+    this.startMs = clock.monotonicMs()
     this.#appliedEnd = log.logEndOffset
     this.#time = new MonotonicTime(clock)
     this.#appender = new RecordAppender(log, encodeRecord, clock, onFailed)
@@ -314,12 +318,18 @@ export class ActiveCoordinator {
     this.#commitChanges(this.#options.shard.topicsChanged(delta, this.#time.nowMs()))
   }
 
+  /** Lets a term that appends nothing write the checkpoint that {@link AppliedPosition.erasure} asks for. */
+  watchErasure(position: AppliedPosition): void {
+    this.#position = position
+  }
+
   /** Called when more of the log has been applied to the store. */
   onApplied(position: AppliedPosition): void {
     this.#appliedEnd = position.foldedEnd
     while ((this.#appliedWaits[0]?.endOffset ?? Number.POSITIVE_INFINITY) <= this.#appliedEnd) {
       this.#appliedWaits.shift()!.resolve()
     }
+    this.#position = position
     this.#checkpoints.maybeBegin(position)
   }
 
@@ -396,6 +406,9 @@ export class ActiveCoordinator {
     this.#tickDueMs = nowMs + TICK_MS
     if (lateMs >= CLOCK_GAP_MS) shard.onClockGap(lateMs, nowMs)
     this.#applyDueDeadlines(nowMs)
+    const position = this.#position
+    if (position?.erasure && this.#options.clock.nowMs() >= position.erasure.dueMs)
+      this.#checkpoints.maybeBegin(position)
     for (const { respond, executed } of this.#parked.takeDue(nowMs)) respond(responseAfterCommit(executed))
   }
 

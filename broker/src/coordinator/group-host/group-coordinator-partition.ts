@@ -63,8 +63,8 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
 
   /** Reads the applied position from the store, and starts following the log from there. Errors: StoreError. */
   static async open(options: GroupCoordinatorPartitionOptions): Promise<GroupCoordinatorPartition> {
-    const { log, store, logger, topic, partition } = options
-    const logState = await GroupLogState.open(store, async (offset) => {
+    const { log, store, clock, logger, topic, partition } = options
+    const trimLog = async (offset: number): Promise<void> => {
       try {
         await log.trimTo(offset)
       } catch (err) {
@@ -72,7 +72,11 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
         if (isStratalogError(err, 'SHUTTING_DOWN')) return
         logger.warn({ topic, partition, err }, 'could not trim the group log')
       }
-    })
+    }
+    const onErased = (): void => {
+      store.eraseRemovedJobs().catch((err) => logger.warn({ topic, partition, err }, 'could not compact the store'))
+    }
+    const logState = await GroupLogState.open(store, { nowMs: () => clock.nowMs(), trimLog, onErased })
     const groupPartition = new GroupCoordinatorPartition(options, logState)
     groupPartition.#follower.start()
     return groupPartition
@@ -112,6 +116,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
       applyUpTo: (offset) => void this.#follower.whenApplied(offset).catch(() => undefined),
     })
     if (!load.complete(active)) return
+    if (this.#logState.position.erasure) active.watchErasure(this.#logState.position)
     const tookMs = Math.round(clock.monotonicMs() - startMs)
     logger.info({ topic, partition, groups: shard.groupCount, epoch: load.epoch, tookMs }, 'became group coordinator')
   }

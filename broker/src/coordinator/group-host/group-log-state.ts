@@ -14,31 +14,39 @@ import {
   isCheckpointMark,
   positionAfterBatch,
   positionAfterMark,
+  positionAfterRemoval,
 } from '../applied-position.ts'
 import { decodeRecord } from '../consumer-groups/record-codec.ts'
 import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
+
+export interface GroupLogEffects {
+  readonly nowMs: () => number
+  /** Removes the log below an offset. Must not reject. */
+  readonly trimLog: (offset: number) => Promise<void>
+  /** Called after a checkpoint that has dropped removed jobs from the log. */
+  readonly onErased: () => void
+}
 
 /** The replicated state of a GroupCoordinatorPartition. That partition's LogFollower passes it committed batches. */
 export class GroupLogState implements ReplicatedState {
   readonly appliesInBulk = true
   readonly #store: GroupRecordStore
-  readonly #trimLog: (offset: number) => Promise<void>
+  readonly #effects: GroupLogEffects
   #position: AppliedPosition
 
-  private constructor(store: GroupRecordStore, trimLog: (offset: number) => Promise<void>, position: AppliedPosition) {
+  private constructor(store: GroupRecordStore, effects: GroupLogEffects, position: AppliedPosition) {
     this.#store = store
-    this.#trimLog = trimLog
+    this.#effects = effects
     this.#position = position
   }
 
-  /**
-   * Resumes at the stored position, or clears the rows if there is none. Errors: StoreError.
-   * @param trimLog removes the log below an offset, and must not reject.
-   */
-  static async open(store: GroupRecordStore, trimLog: (offset: number) => Promise<void>): Promise<GroupLogState> {
-    const position = await store.position()
-    if (position === null) await store.clear()
-    return new GroupLogState(store, trimLog, position ?? initialAppliedPosition(0))
+  /** Resumes at the stored position, or clears the rows if there is none. Errors: StoreError. */
+  static async open(store: GroupRecordStore, effects: GroupLogEffects): Promise<GroupLogState> {
+    const stored = await store.position()
+    if (stored === null) await store.clear()
+    const position = stored ?? initialAppliedPosition(0)
+    const isKnown = position.erasure !== undefined
+    return new GroupLogState(store, effects, isKnown ? position : positionAfterRemoval(position, effects.nowMs()))
   }
 
   get position(): AppliedPosition {
@@ -52,10 +60,12 @@ export class GroupLogState implements ReplicatedState {
 
   async apply(batches: readonly DecodedBatch[]): Promise<void> {
     // `neededFrom` is the start offset of the last complete checkpoint.
-    const { neededFrom } = this.#position
+    const { neededFrom, erasure } = this.#position
+    const { nowMs, trimLog, onErased } = this.#effects
     const applied: AppliedRecord[] = []
     let position = this.#position
     for (const { baseOffset, endOffset, sizeBytes, records } of batches) {
+      let removesJob = false
       position = positionAfterBatch(position, endOffset, sizeBytes)
       for (const { key, value } of records) {
         if (key === null) {
@@ -64,11 +74,14 @@ export class GroupLogState implements ReplicatedState {
         const record = decodeRecord(key, value)
         if (isCheckpointMark(record)) position = positionAfterMark(position, record, baseOffset)
         else applied.push({ record, encoded: { key, value } })
+        removesJob ||= value === null && (record.type === 'delayed-job' || record.type === 'job-dispatch')
       }
+      if (removesJob) position = positionAfterRemoval(position, nowMs())
     }
     await this.#store.apply(applied, position)
     this.#position = position
-    if (position.neededFrom > neededFrom) await this.#trimLog(position.neededFrom)
+    if (position.neededFrom > neededFrom) await trimLog(position.neededFrom)
+    if (erasure && position.erasure?.dueMs !== erasure.dueMs) onErased()
   }
 
   skipTo(offset: number): void {

@@ -222,6 +222,19 @@ export class GroupRecordStore {
     }
   }
 
+  /** Like {@link delayedJob}, for many ids of which most are not stored. */
+  async delayedJobs(groupId: string, jobIds: readonly string[]): Promise<DueJob[]> {
+    const entries = await this.#store.getMany(jobIds.map((jobId) => dueTimeKey(this.#prefix, { groupId, jobId })))
+    const storedIds = jobIds.filter((_, index) => entries[index] !== null)
+    const jobs = await Promise.all(storedIds.map((jobId) => this.delayedJob({ groupId, jobId })))
+    return jobs.filter((job) => job !== null)
+  }
+
+  /** Rewrites the store's files, so that they contain no removed job of this partition. Errors: StoreError. */
+  eraseRemovedJobs(): Promise<void> {
+    return this.#store.compact(keysWithPrefix(this.#prefix))
+  }
+
   /** The delayed jobs that are currently being enqueued. Errors: StoreError, GroupRecordError. */
   async dispatchInProgress(groupId: string): Promise<JobDispatch | null> {
     const row = await this.#store.get(rowKey(this.#prefix, { type: 'job-dispatch', groupId, value: null }))

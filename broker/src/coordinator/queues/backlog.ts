@@ -89,7 +89,7 @@ export class Backlog {
     if (this.skipIfUnwanted(job)) return true
     if (nowMs < this.#expiryMs(job)) return false
     const { open } = this.#options
-    this.#expire(open.add(job, open.ledgerOf(job).holdNew(job.offset)), mayDeadLetter)
+    this.expire(open.add(job, open.ledgerOf(job).holdNew(job.offset)), mayDeadLetter)
     return true
   }
 
@@ -98,7 +98,7 @@ export class Backlog {
     const { policy, transitions } = this.#options
     const content = tracked.content!
     if (!policy.accepts(content, tracked.options)) transitions.finish(tracked)
-    else if (nowMs >= policy.expiryMs(content.timestampMs, tracked.options)) this.#expire(tracked, mayDeadLetter)
+    else if (nowMs >= policy.expiryMs(content.timestampMs, tracked.options)) this.expire(tracked, mayDeadLetter)
     else return false
     return true
   }
@@ -133,7 +133,7 @@ export class Backlog {
     for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
       if (this.#isWanted(job)) {
         const isExpired = nowMs >= this.#expiryMs(job)
-        if (!isExpired || !this.#mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpireInBackground()) return
+        if (!isExpired || !this.mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpireInBackground()) return
       }
       this.dropIfUndeliverable(this.newJobs.shift(partition), nowMs, undefined)
     }
@@ -145,7 +145,7 @@ export class Backlog {
       if (tracked.timestampMs === null) continue
       const expiryMs = policy.expiryMs(tracked.timestampMs, tracked.options)
       const isExpired = nowMs >= expiryMs && !tracked.job.isTaken && !staged.has(tracked)
-      if (isExpired && this.#mayDeadLetterMore()) this.#expire(tracked, undefined)
+      if (isExpired && this.mayDeadLetterMore()) this.expire(tracked, undefined)
       else this.scheduleScanBy(expiryMs)
     }
   }
@@ -153,7 +153,7 @@ export class Backlog {
   #scanNew(partition: number, nowMs: number): void {
     for (const job of this.newJobs.jobsOf(partition)) {
       const expiryMs = this.#expiryMs(job)
-      if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scheduleScanBy(expiryMs)
+      if (nowMs < expiryMs || !this.mayDeadLetterMore()) this.scheduleScanBy(expiryMs)
       else if (this.#isWanted(job) && !this.#expiring.has(job)) {
         this.#expiring.add(job)
         this.#options.transitions.deadLetterNewJob(job, job.content, EXPIRED_REASON)
@@ -161,7 +161,8 @@ export class Backlog {
     }
   }
 
-  #expire(tracked: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
+  /** Dead-letters an open job that has expired. */
+  expire(tracked: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
     tracked.mayDeadLetter = mayDeadLetter
     const reason =
       tracked.lastError === null
@@ -175,7 +176,7 @@ export class Backlog {
     return !open.ledgerOf(job).isFinishedAheadOfCursor(job.offset) && policy.accepts(job.content, job.options)
   }
 
-  #mayDeadLetterMore(): boolean {
+  mayDeadLetterMore(): boolean {
     return this.#options.transitions.pendingDeadLetterCount + this.#expiring.size < EXPIRING_COUNT_MAX
   }
 

@@ -8,8 +8,10 @@
 
 import type { Backlog } from './backlog.ts'
 import type { CrashIsolation } from './crash-isolation.ts'
+import type { FairSelection } from './fair-selection.ts'
 import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
+import type { KeyTurns } from './key-turns.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { KeyedSelection } from './keyed-selection.ts'
 import type { OpenJobs } from './open-jobs.ts'
@@ -41,9 +43,12 @@ export interface JobAssignerOptions {
   readonly transitions: JobTransitions
   readonly redeliveries: Redeliveries
   readonly isolation: CrashIsolation
-  /** `keyed` and `selection` are null unless the queue is ordered by key. */
+  /** Null unless the queue is ordered by key. */
   readonly keyed: KeyedJobs | null
-  readonly selection: KeyedSelection | null
+  /** Null unless the queue has fair order. */
+  readonly turns: KeyTurns | null
+  /** Null if jobs are delivered as they arrive. */
+  readonly selection: KeyedSelection | FairSelection | null
   /** Null unless deliveries are saved before they are sent. */
   readonly unsent: UnsentDeliveries | null
 }
@@ -99,7 +104,7 @@ export class JobAssigner {
 
   /** Assigns the deliverable jobs to the waiting claims. */
   run(nowMs: number): void {
-    const { policy, redeliveries, isolation, selection, unsent } = this.#options
+    const { policy, redeliveries, isolation, keyed, selection, unsent } = this.#options
     unsent?.send(nowMs, (claim, count) =>
       (claim === claim.worker.claim ? this.waitingWorkers : this.#prefetchingWorkers).grow(claim, count),
     )
@@ -114,8 +119,9 @@ export class JobAssigner {
     }
     assignJobs(this.waitingWorkers, assigned, supply)
     // A prefetched job waits in its worker, which would defeat ordering or a rate limit.
-    const isOrdered = selection !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
-    if (!isOrdered && this.#limiter === null) assignJobs(this.#prefetchingWorkers, assigned, supply)
+    const isOrdered = keyed !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
+    const isLimited = this.#limiter !== null || Boolean(policy.rules.perKey?.rateLimit)
+    if (!isOrdered && !isLimited) assignJobs(this.#prefetchingWorkers, assigned, supply)
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, isolation.nextDeadlineMs(nowMs))
     for (const [claim, deliveries] of assigned) {
       if (claim.isOneShot) this.#closeClaim(claim)
@@ -133,7 +139,7 @@ export class JobAssigner {
       if (kind === 'none') return null
       const waitingJob =
         (kind === 'suspect' ? isolation.suspects : redeliveries).take(claim.partitions) ??
-        selection?.take(claim.partitions) ??
+        selection?.take(claim.partitions, nowMs) ??
         null
       if (waitingJob === null) return selection === null ? this.#assignNextNew(claim, nowMs) : null
       if (backlog.dropOpenIfUndeliverable(waitingJob, nowMs, options.mayDeadLetter)) continue
@@ -173,6 +179,7 @@ export class JobAssigner {
     worker.taken.add(taken)
     worker.options.budget?.charge(content)
     this.#limiter?.recordDelivery(nowMs)
+    this.#options.turns?.onDelivered(taken, nowMs)
     return {
       partition,
       offset: job.offset,
@@ -198,12 +205,13 @@ export class JobAssigner {
       restored.withholdsNewJobs(partition)
     )
       return false
-    return open.hasCapacity(partition)
+    return open.hasCapacity(partition) && open.ledgers[partition]!.surplus.count === 0
   }
 
   /** An upper bound on the number of deliverable jobs in these partitions. */
   #availableCount(partitions: Claim['partitions']): number {
-    const { redeliveries, isolation, keyed, backlog } = this.#options
+    const { redeliveries, isolation, keyed, turns, backlog } = this.#options
+    if (turns !== null) return Number.POSITIVE_INFINITY
     const count = redeliveries.countOf(partitions) + isolation.suspects.countOf(partitions)
     if (keyed !== null) return count + keyed.readyJobs.count + backlog.newJobs.countOf(() => true)
     return count + backlog.newJobs.countOf((partition) => this.#mayDeliverNew(partition, partitions))

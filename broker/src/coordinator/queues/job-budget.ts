@@ -13,7 +13,7 @@ export interface JobBudgets {
 export class JobBudget {
   #budgets: JobBudgets
   #trackedCount = 0
-  #parkedCount = 0
+  #waitingBytes = 0
 
   /** @param budgets default: no limit. */
   constructor(budgets: JobBudgets = unlimited()) {
@@ -31,14 +31,20 @@ export class JobBudget {
   /** The counts may be negative. */
   add(trackedCount: number, parkedCount: number): void {
     this.#trackedCount += trackedCount
-    this.#parkedCount += parkedCount
     this.#budgets.tracked.acquire(trackedCount * TRACKED_JOB_BYTES)
-    this.#budgets.parked.acquire(parkedCount * PARKED_JOB_BYTES)
+    this.addWaitingBytes(parkedCount * PARKED_JOB_BYTES)
+  }
+
+  /** Counts memory for jobs that are parked or surplus. It may be negative. */
+  addWaitingBytes(bytes: number): void {
+    this.#waitingBytes += bytes
+    this.#budgets.parked.acquire(bytes)
   }
 
   /** Releases all jobs. Later changes do not count. */
   close(): void {
-    this.add(-this.#trackedCount, -this.#parkedCount)
+    this.add(-this.#trackedCount, 0)
+    this.addWaitingBytes(-this.#waitingBytes)
     this.#budgets = unlimited()
   }
 }

@@ -8,7 +8,8 @@
  * ```
  * This class receives the events and coordinates the components: Backlog (new and expired jobs), JobAssigner (matching
  * jobs to workers), JobLocks (lock renewal and expiry), JobOutcomes (results), JobTransitions (state changes),
- * KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
+ * KeyedJobs (key order), KeyTurns (fair order), Surplus (floods), CrashIsolation, StagedJobs (transactions) and
+ * RestoredJobs (failover).
  *
  * A job is "new" until it is first dispatched, and then "open" until it is finished. A ledger holds the persistent
  * state of one partition's open jobs. A claim is a worker's outstanding request for jobs.
@@ -27,6 +28,7 @@ import { Backlog } from './backlog.ts'
 import { CrashIsolation } from './crash-isolation.ts'
 import { DeferredContents } from './deferred-contents.ts'
 import { isLatestDelivery, lockLostError, unknownPartitionError } from './delivery-errors.ts'
+import { FairSelection } from './fair-selection.ts'
 import { JobAssigner } from './job-assigner.ts'
 import { JobBudget } from './job-budget.ts'
 import { sizeOf } from './job-content.ts'
@@ -36,6 +38,7 @@ import { JobOutcomes } from './job-outcomes.ts'
 import { JobParking } from './job-parking.ts'
 import { JobPolicy } from './job-policy.ts'
 import { JobTransitions } from './job-transitions.ts'
+import { KeyTurns } from './key-turns.ts'
 import { KeyedJobs } from './keyed-jobs.ts'
 import { KeyedSelection } from './keyed-selection.ts'
 import { OpenJobs } from './open-jobs.ts'
@@ -46,6 +49,7 @@ import type {
   JobContent,
   JobPosition,
   JobResult,
+  KeyBacklog,
   LoadedJob,
   OutcomeCounts,
   QueueRules,
@@ -55,6 +59,8 @@ import { Redeliveries } from './redeliveries.ts'
 import { RestoredJobs } from './restored-jobs.ts'
 import { StagedJobs } from './staged-jobs.ts'
 import { awaitsDeadLetter } from './stored-job.ts'
+import { Surplus } from './surplus.ts'
+import { SurplusChecks } from './surplus-checks.ts'
 import { UnsentDeliveries } from './unsent-deliveries.ts'
 import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
@@ -83,6 +89,12 @@ export interface JobDispatchOptions {
   readonly parkingCount?: number | undefined
   /** Whether a delivery is saved before its worker receives it. Default: false. */
   readonly persistsDeliveryState?: boolean
+  /** See KeyWindows. Default: always. */
+  readonly mayKeepSurplus?: (() => boolean) | undefined
+  /** See KeyWindows and FairSelection. */
+  readonly windowCount?: number | undefined
+  /** See FairSelection. Default: long ago. */
+  readonly formerDeliveryMs?: number
 }
 
 export class JobDispatch {
@@ -96,7 +108,12 @@ export class JobDispatch {
   readonly #transitions: JobTransitions
   readonly #backlog: Backlog
   readonly #restored: RestoredJobs
+  readonly #surplus: Surplus
+  readonly #surplusChecks: SurplusChecks
+  readonly #keyed: KeyedJobs | null
   readonly #selection: KeyedSelection | null
+  readonly #turns: KeyTurns | null
+  readonly #fair: FairSelection | null
   readonly #unsent: UnsentDeliveries | null
   readonly #parking: JobParking | null
   readonly #deferred: DeferredContents
@@ -105,20 +122,25 @@ export class JobDispatch {
   readonly #outcomes: JobOutcomes
 
   constructor(options: JobDispatchOptions) {
-    const { rules, isBehind, mayExpireInBackground } = options
+    const { rules, isBehind, mayExpireInBackground, mayKeepSurplus = () => true, windowCount } = options
     const { hasPriorities } = rules
     const afterSave = this.#afterSave
     const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false, options.topicName)
     const name = `group ${options.groupId} on queue ${options.topicName}`
     const open = new OpenJobs(options.epoch, rules.isKeyOrdered, options.budget ?? new JobBudget(), name)
     const staged = new StagedJobs(open.ledgers, afterSave)
-    const keyed = rules.isKeyOrdered ? new KeyedJobs(open, staged, hasPriorities) : null
+    const surplus = new Surplus(open, policy, (atMs) => backlog.scheduleScanBy(atMs))
+    const windows = { open, surplus, mayKeepSurplus, windowCount }
+    const keyed = rules.isKeyOrdered ? new KeyedJobs(windows, staged, hasPriorities) : null
     const redeliveries = new Redeliveries(open)
     const isolation = new CrashIsolation(open)
-    const parts = { open, policy, staged, keyed, redeliveries, isolation }
+    const turns = rules.perKey === undefined ? null : new KeyTurns(open, policy, isolation)
+    const parts = { open, policy, staged, surplus, keyed, turns, redeliveries, isolation }
     const transitions = new JobTransitions({ ...parts, afterSave })
-    const backlog = new Backlog({ ...parts, transitions, mayExpireInBackground })
-    const selection = keyed && new KeyedSelection({ open, keyed, backlog, hasPriorities, isBehind })
+    const backlog: Backlog = new Backlog({ ...parts, transitions, mayExpireInBackground })
+    const selection = keyed && new KeyedSelection({ ...parts, keyed, backlog, hasPriorities, isBehind })
+    const { formerDeliveryMs = Number.NEGATIVE_INFINITY } = options
+    const fair = turns && new FairSelection({ ...parts, turns, backlog, formerDeliveryMs, windowCount })
     const unsent = options.persistsDeliveryState ? new UnsentDeliveries(open, afterSave) : null
     this.staged = staged
     this.policy = policy
@@ -127,15 +149,21 @@ export class JobDispatch {
     this.#isolation = isolation
     this.#transitions = transitions
     this.#backlog = backlog
+    this.#surplus = surplus
+    this.#surplusChecks = new SurplusChecks({ ...parts, backlog, mayExpireInBackground })
+    this.#keyed = keyed
     this.#selection = selection
+    this.#turns = turns
+    this.#fair = fair
     this.#unsent = unsent
     this.#deferred = new DeferredContents(open)
     this.#parking = rules.isKeyOrdered ? null : new JobParking(open, policy, options.parkingCount)
     for (const ledger of options.ledgers) this.addPartition(ledger)
     for (const each of options.staged ?? []) staged.restore(each, (position) => open.getOrUnpark(position))
+    if ((keyed ?? turns) !== null) surplus.beginRescan()
     const restored = new RestoredJobs({ ...parts, transitions, backlog })
     this.#restored = restored
-    this.#assigner = new JobAssigner({ ...parts, transitions, backlog, restored, selection, unsent })
+    this.#assigner = new JobAssigner({ ...parts, transitions, backlog, restored, selection: selection ?? fair, unsent })
     this.#locks = new JobLocks(open, transitions, this.#assigner.waitingWorkers)
     this.#outcomes = new JobOutcomes({ ...parts, transitions, backlog, random: options.random })
   }
@@ -160,7 +188,7 @@ export class JobDispatch {
 
   /** Whether the last run could not deliver a job because it waits for a read of the log. */
   get awaitsRead(): boolean {
-    return this.#restored.isReading || this.#selection?.isWaiting === true
+    return this.#restored.isReading || (this.#selection ?? this.#fair)?.isWaiting === true || this.#surplus.isReading
   }
 
   /** The time at which {@link run} must be called next; null if there is no deadline. */
@@ -168,15 +196,28 @@ export class JobDispatch {
     let atMs = Math.min(
       this.#assigner.nextDeadlineMs,
       this.#backlog.nextScanMs,
+      this.#surplusChecks.nextDeadlineMs,
       this.#parking?.nextDeadlineMs ?? Number.POSITIVE_INFINITY,
+      this.#fair?.nextDeadlineMs ?? Number.POSITIVE_INFINITY,
     )
     for (const { nextDeadlineMs } of this.ledgers) if (nextDeadlineMs !== null) atMs = Math.min(atMs, nextDeadlineMs)
     return atMs === Number.POSITIVE_INFINITY ? null : atMs
   }
 
-  /** Whether the rate limiter's window still contains deliveries. Recreating this object would reset the limit. */
+  /** With fair order: the keys with the most waiting jobs, and the number of jobs whose keys are not read yet. */
+  largestKeys(count: number): { readonly keys: readonly KeyBacklog[]; readonly unreadCount: number } {
+    return { keys: this.#turns?.largest(count) ?? [], unreadCount: this.#surplus.unscannedCount }
+  }
+
+  /** With fair order: learns the keys of more jobs without delivering any, and returns the jobs to read. */
+  readKeys(): readonly JobPosition[] {
+    this.#fair?.admit()
+    return this.#open.takeLoadRequests()
+  }
+
+  /** Whether a rate limiter's window still contains deliveries. Recreating this object would reset the limit. */
   hasRateLimitState(nowMs: number): boolean {
-    return this.#assigner.hasRateLimitState(nowMs)
+    return this.#assigner.hasRateLimitState(nowMs) || Number.isFinite(this.#turns?.nextDeadlineMs)
   }
 
   /** Whether more new jobs of a partition should be read. */
@@ -200,17 +241,22 @@ export class JobDispatch {
     this.#backlog.newJobs.addPartition()
   }
 
-  /**
-   * Replaces the queue's rules. `isKeyOrdered` must not change. If it is true, `hasPriorities` must not change either.
-   */
+  /** Replaces the queue's rules. The order must not change. With key order, `hasPriorities` must not change either. */
   setRules(rules: QueueRules): void {
-    if (rules.ttlMs !== this.policy.rules.ttlMs) this.#backlog.scheduleScanBy(0)
+    const previous = this.policy.rules
     this.policy.rules = rules
+    if (rules.ttlMs !== previous.ttlMs) this.#rescheduleExpiry()
+    if (JSON.stringify(rules.perKey) !== JSON.stringify(previous.perKey)) this.#turns?.applyLimits()
+  }
+
+  #rescheduleExpiry(): void {
+    this.#backlog.scheduleScanBy(0)
+    this.#surplusChecks.checkAll()
   }
 
   /** See {@link JobPolicy.expiryOffsetMs}. */
   setExpiryOffset(offsetMs: number): void {
-    this.#backlog.scheduleScanBy(0)
+    this.#rescheduleExpiry()
     this.policy.expiryOffsetMs = offsetMs
   }
 
@@ -225,6 +271,7 @@ export class JobDispatch {
     }
     // Rescan for expired jobs, because the new bindings may match one that the old bindings did not.
     this.#backlog.scheduleScanBy(0)
+    if (this.policy.hasBindings) this.#surplusChecks.checkAll()
   }
 
   /** Adds new jobs of a partition, in log order. */
@@ -237,10 +284,11 @@ export class JobDispatch {
    */
   supplyContent(position: JobPosition, content: JobContent | null): void {
     const tracked = this.#open.get(position)
-    if (tracked === undefined) return
+    this.#surplus.supply(position, content)
+    if (tracked?.isLoading !== true) return
     tracked.isLoading = false
-    // In a queue that is ordered by key, the selection limits what is loaded.
-    const mustKeep = this.#deferred.onLoaded(tracked) || this.#selection !== null
+    // A selection limits what is loaded.
+    const mustKeep = this.#deferred.onLoaded(tracked) || (this.#selection ?? this.#fair) !== null
     if (content === null) this.#transitions.finish(tracked)
     else if (tracked.timestampMs === null) this.#restored.addContent(tracked, content)
     else if (tracked.job.isTaken) return
@@ -318,7 +366,8 @@ export class JobDispatch {
     const tracked = this.#open.getOrUnpark(delivery)
     if (tracked === undefined) {
       // A response was lost, and the worker is retrying its request.
-      return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLostError(delivery)
+      const isFinished = delivery.offset < ledger.nextOffset && !ledger.surplus.has(delivery.offset)
+      return outcome.kind === 'done' && isFinished ? null : lockLostError(delivery)
     }
     if (!tracked.job.isTaken) {
       const isStaged = outcome.kind === 'stage' && this.staged.isIn(outcome.transaction, tracked)
@@ -400,7 +449,11 @@ export class JobDispatch {
       this.#isolation.suspects.prune()
     }
     this.#parking?.run(nowMs)
+    this.#fair?.run(nowMs)
+    if ((this.#keyed ?? this.#fair) === null) this.#openFormerSurplus()
     this.#assigner.run(nowMs)
+    if (this.#keyed?.isRestored) this.#keyed.windows.rescan(this.#selection!.isWaiting)
+    this.#surplusChecks.run(nowMs)
     if (!this.#redeliveries.has(null)) this.#deferred.loadNext()
     this.#reportIfStopped()
     const { dead, discarded } = this.#transitions.takeFailed()
@@ -410,6 +463,13 @@ export class JobDispatch {
       needingContent: this.#open.takeLoadRequests(),
       unreadJobCheckId: this.#selection?.takeConfirmationRequest() ?? null,
     }
+  }
+
+  /** Delivers the surplus that is left from another order. */
+  #openFormerSurplus(): void {
+    const open = this.#open
+    for (const [partition, { surplus }] of open.ledgers.entries())
+      while (surplus.count > 0 && open.hasCapacity(partition)) open.openSurplusPage(partition)
   }
 
   #reportIfStopped(): void {

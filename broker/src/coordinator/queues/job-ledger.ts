@@ -13,6 +13,8 @@
  *
  * An open job that waits for a distant retry may be *parked*. It then has no entry until it is unparked.
  *
+ * A job that waits behind others of its key may be *surplus* (surplus-jobs.ts). It has no entry until it is opened.
+ *
  * A new job that is removed or expires is finished *ahead of the cursor*, which is `nextOffset`. The ledger remembers
  * its offset until the stored end offset has passed it.
  *
@@ -34,10 +36,12 @@ import {
   type DeliveryKind,
   finishedAheadEntry,
   isFinishedAheadOfCursor,
+  isSurplus,
   type Job,
   restoredJob,
   storedJob,
 } from './stored-job.ts'
+import { SurplusJobs } from './surplus-jobs.ts'
 
 export interface LedgerKey {
   readonly groupId: string
@@ -59,6 +63,7 @@ const FINISHED_AHEAD_COUNT_MAX = 100_000
 
 export class JobLedger {
   readonly parked: ParkedJobs = new ParkedJobs()
+  readonly surplus: SurplusJobs = new SurplusJobs()
   readonly #key: LedgerKey
   readonly #jobs = new Map<number, Entry>()
   readonly #openJobsByPage = new Map<number, Set<Entry>>()
@@ -100,7 +105,7 @@ export class JobLedger {
 
   /** All jobs below this offset are done. O(open jobs). */
   get firstOpenOffset(): number {
-    let first = Math.min(this.#nextOffset, this.parked.firstOffset)
+    let first = Math.min(this.#nextOffset, this.parked.firstOffset, this.surplus.firstOffset)
     for (const offset of this.#jobs.keys()) first = Math.min(first, offset)
     return first
   }
@@ -110,7 +115,7 @@ export class JobLedger {
     return this.#storedEnd < 0
   }
 
-  /** Excludes parked jobs, as do {@link find} and {@link openJobs}. */
+  /** Excludes parked and surplus jobs, as do {@link find} and {@link openJobs}. */
   get openCount(): number {
     return this.#jobs.size
   }
@@ -133,17 +138,20 @@ export class JobLedger {
     return this.#jobs.values()
   }
 
-  /** Returns the open job at this offset, even if it is parked. Read-only. */
+  /** Returns the open job at this offset, even if it is parked or surplus. Read-only. */
   peek(offset: number): Job | null {
+    if (this.surplus.has(offset)) return heldEntry(offset)
     const parked = this.#jobs.has(offset) ? undefined : this.parked.find(offset)
     return parked === undefined ? this.find(offset) : restoredJob(parked)
   }
 
   /** Yields the open jobs from `startOffset` on in ascending order, including parked ones. Read-only. */
-  *peekFrom(startOffset: number): Generator<Job, void> {
-    const pages = new Set([...this.#openJobsByPage.keys(), ...this.parked.pageNumbers()])
+  *peekFrom(startOffset: number, includesSurplus = true): Generator<Job, void> {
+    const surplusPages = includesSurplus ? this.surplus.pageNumbers() : []
+    const pages = new Set([...this.#openJobsByPage.keys(), ...this.parked.pageNumbers(), ...surplusPages])
     for (const page of [...pages].filter((each) => each >= pageOf(startOffset)).sort((a, b) => a - b)) {
       const jobs = [...(this.#openJobsByPage.get(page) ?? []), ...this.parked.onPage(page).map(restoredJob)]
+      if (includesSurplus) jobs.push(...this.surplus.offsetsOn(page).map(heldEntry))
       yield* jobs.filter(({ offset }) => offset >= startOffset).sort((a, b) => a.offset - b.offset)
     }
   }
@@ -161,8 +169,30 @@ export class JobLedger {
     return this.#add(restoredJob(job))
   }
 
-  /** Finishes the parked jobs below `offset`. */
-  dropParkedBelow(offset: number): void {
+  /** Like {@link holdNew}, but adds the job to the surplus. */
+  deferNew(offset: number, keyMask: number): void {
+    invariant(offset >= this.#nextOffset, () => `offset ${offset} is below the next offset ${this.#nextOffset}`)
+    this.#nextOffset = offset + 1
+    this.surplus.add(offset, keyMask)
+    // Stored once per page, so that the next coordinator finds the jobs behind a flood without reading it first.
+    if (pageOf(offset) > pageOf(this.#nextStoredEnd - 1)) this.#markChanged(offset)
+  }
+
+  /** Gives an entry to a surplus job, as {@link holdNew} does. */
+  openSurplus(offset: number, notBeforeMs: number = Number.POSITIVE_INFINITY): Job {
+    this.surplus.delete(offset)
+    return this.#add(newEntry(offset, notBeforeMs))
+  }
+
+  finishSurplus(offset: number): void {
+    this.surplus.delete(offset)
+    this.#markChanged(offset)
+  }
+
+  /** Finishes the parked and surplus jobs below `offset`. */
+  dropUntrackedBelow(offset: number): void {
+    for (const page of [...this.surplus.pageNumbers()].filter((each) => each <= pageOf(offset)))
+      for (const each of this.surplus.offsetsOn(page)) if (each < offset) this.finishSurplus(each)
     for (const page of [...this.parked.pageNumbers()].filter((each) => each <= pageOf(offset)))
       if (this.parked.take(page, (job) => job.offset < offset).length > 0) this.#changedPages.add(page)
   }
@@ -180,7 +210,7 @@ export class JobLedger {
   holdNew(offset: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} is below the next offset ${this.#nextOffset}`)
     this.#nextOffset = offset + 1
-    return this.#add(newEntry(offset, Number.POSITIVE_INFINITY))
+    return this.#add(heldEntry(offset))
   }
 
   /** Sets when a job that no worker holds may be delivered; Infinity = not until this is called again. */
@@ -314,6 +344,10 @@ export class JobLedger {
 
   /** Like {@link finishAheadOfCursor}, at a user's request. Errors: INVALID_REQUEST if too many such jobs exist. */
   remove(offset: number): boolean {
+    if (this.surplus.has(offset)) {
+      this.finishSurplus(offset)
+      return true
+    }
     const isFull = this.#finishedAheadCount >= FINISHED_AHEAD_COUNT_MAX && offset > this.#nextOffset
     if (isFull) throw atCapacity('removed-jobs', tooManyRemovedError(this.#key.partition, FINISHED_AHEAD_COUNT_MAX))
     return this.finishAheadOfCursor(offset)
@@ -365,7 +399,9 @@ export class JobLedger {
 
   #restore(stored: UnfinishedJob, entryCountMax: number): void {
     const isBelowEnd = stored.offset < this.#nextStoredEnd
-    if (isFinishedAheadOfCursor(stored) && !isBelowEnd) this.#addFinishedAhead(stored.offset)
+    if (isSurplus(stored)) {
+      if (!this.surplus.restore(stored, this.#nextStoredEnd)) this.#changedPages.add(pageOf(stored.offset))
+    } else if (isFinishedAheadOfCursor(stored) && !isBelowEnd) this.#addFinishedAhead(stored.offset)
     else if (!isFinishedAheadOfCursor(stored) && isBelowEnd) {
       if (this.#jobs.size >= entryCountMax && awaitsRetry(stored)) this.parked.add(stored)
       else if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
@@ -382,7 +418,7 @@ export class JobLedger {
       const jobs = [...(this.#openJobsByPage.get(page) ?? [])]
         .filter(({ offset }) => offset < this.#nextStoredEnd)
         .map(storedJob)
-        .concat(this.parked.onPage(page))
+        .concat(this.parked.onPage(page), this.surplus.storedOn(page, this.#nextStoredEnd))
       for (const offset of this.#finishedAheadByPage.get(page) ?? []) jobs.push(finishedAheadEntry(offset))
       if (jobs.length > 0) this.#storedPages.add(page)
       else if (!this.#storedPages.delete(page)) continue
@@ -446,6 +482,8 @@ export class JobLedger {
   }
 
   #markPagesChangedUpTo(offset: number): void {
+    // No later page has surplus that is not stored: see deferNew.
+    if (this.surplus.count > 0) this.#changedPages.add(pageOf(this.#nextStoredEnd))
     for (const page of this.#openJobsByPage.keys()) {
       if (page >= pageOf(this.#nextStoredEnd) && page <= pageOf(offset)) this.#changedPages.add(page)
     }
@@ -456,6 +494,10 @@ export class JobLedger {
     invariant(entry === job, () => `the job at ${job.offset} is not open`)
     return entry
   }
+}
+
+function heldEntry(offset: number): Entry {
+  return newEntry(offset, Number.POSITIVE_INFINITY)
 }
 
 function newEntry(offset: number, deadlineMs: number): Entry {

@@ -22,7 +22,9 @@ export interface JobOptions {
 const ATTEMPTS_MAX = 1000
 const BACKOFF_MS_MAX = 24 * 3_600_000
 const OPTION_HEADERS: ReadonlySet<string> = new Set(
-  Object.values(JOB_HEADERS).filter((key) => key !== JOB_HEADERS.putId && key !== JOB_HEADERS.overlap),
+  Object.values(JOB_HEADERS).filter(
+    (key) => key !== JOB_HEADERS.putId && key !== JOB_HEADERS.originalId && key !== JOB_HEADERS.overlap,
+  ),
 )
 
 /**

@@ -105,7 +105,7 @@ export class JobOutcomes {
     for (const tracked of this.#open.tracked[partition]!.values()) {
       if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)
     }
-    this.#open.dropParkedBelow(partition, offset)
+    this.#open.dropUntrackedBelow(partition, offset)
     this.#open.ledgers[partition]!.skipThrough(offset - 1)
     this.#backlog.newJobs.skipTo(partition, offset)
   }

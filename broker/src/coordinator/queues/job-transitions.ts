@@ -9,6 +9,7 @@
 import type { AfterSave } from './after-save.ts'
 import { type CrashIsolation, crashVerdict } from './crash-isolation.ts'
 import type { JobPolicy } from './job-policy.ts'
+import type { KeyTurns } from './key-turns.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { DeadJob, JobError, JobPosition } from './queue-types.ts'
@@ -26,6 +27,8 @@ export interface JobTransitionsOptions {
   readonly isolation: CrashIsolation
   /** Null unless the queue is ordered by key. */
   readonly keyed: KeyedJobs | null
+  /** Null unless the queue has fair order. */
+  readonly turns: KeyTurns | null
 }
 
 /** Length limit of a stored error message. It bounds memory, because every waiting job may keep a message. */
@@ -157,13 +160,16 @@ export class JobTransitions {
 
   /** Offers a due job to the workers, as soon as its state is saved and its content is loaded. */
   redeliver(tracked: TrackedJob): void {
-    const { open, keyed, isolation, redeliveries } = this.#options
+    const { open, keyed, turns, isolation, redeliveries } = this.#options
     // Skip a restored job whose record has not been read yet, and a job that waits for an earlier job with its key.
     // Both become due again later.
     if (tracked.timestampMs === null || keyed?.mayRedeliver(tracked) === false) return
+    const isSuspect = tracked.job.crashCount >= SUSPECT_CRASH_COUNT
     if (!tracked.isDeliveryCountSaved) tracked.isReadyOnceSaved = true
+    else if (turns !== null && !isSuspect) turns.addDue(tracked)
     else if (tracked.content === null) open.load(tracked)
-    else if (tracked.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(tracked)
+    else if (turns !== null) turns.addSuspect(tracked)
+    else if (isSuspect) isolation.suspects.add(tracked)
     else redeliveries.add(tracked)
   }
 
@@ -194,6 +200,7 @@ export class JobTransitions {
   }
 
   #detachFromWorker(tracked: TrackedJob): void {
+    this.#options.turns?.release(tracked)
     tracked.worker?.taken.delete(tracked)
     tracked.worker = null
     tracked.isUnsent = false

@@ -13,8 +13,6 @@ export interface KeyedJob {
   readonly key: string | null
   readonly timestampMs: number
   readonly priority: number
-  /** The size of the job's content. */
-  readonly bytes: number
   /** A number that increases with each job that this coordinator adds to KeyedJobs. */
   sequence: number
   /** Whether the job has been delivered at least once. */

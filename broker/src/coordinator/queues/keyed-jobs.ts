@@ -12,13 +12,16 @@
 
 import { Heap } from '../consumer-groups/heap.ts'
 import type { AfterSave } from './after-save.ts'
-import { orderingKeyOf, sizeOf } from './job-content.ts'
+import { orderingKeyOf } from './job-content.ts'
 import type { KeyedJob } from './key-order.ts'
 import { KeyOrder } from './key-order.ts'
+import { KeyWindows, type KeyWindowsOptions } from './key-windows.ts'
+import type { NewJob } from './new-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import { HIGHEST_FIRST, PRIORITIES, PRIORITY_COUNT, PriorityScheduler } from './priorities.ts'
 import type { JobContent } from './queue-types.ts'
 import type { StagedJobs } from './staged-jobs.ts'
+import { awaitsDeadLetter } from './stored-job.ts'
 import type { TrackedJob } from './waiting-workers.ts'
 import { type Claim, includesPartition } from './waiting-workers.ts'
 
@@ -119,6 +122,7 @@ class ReadyLanes {
 export class KeyedJobs {
   /** The ready jobs, in one heap ("lane") for each priority and partition. */
   readonly readyJobs: ReadyLanes = new ReadyLanes()
+  readonly windows: KeyWindows
   readonly #open: OpenJobs
   /** Jobs that were acknowledged in a transaction that is still open. */
   readonly #staged: StagedJobs
@@ -130,8 +134,9 @@ export class KeyedJobs {
   #sequence = 0
   #unsavedFinishCount = 0
 
-  constructor(open: OpenJobs, staged: StagedJobs, hasPriorities: boolean) {
-    this.#open = open
+  constructor(options: KeyWindowsOptions, staged: StagedJobs, hasPriorities: boolean) {
+    this.windows = new KeyWindows(options, (tracked, { content }) => this.#admitOpen(tracked, content))
+    this.#open = options.open
     this.#staged = staged
     this.#hasPriorities = hasPriorities
   }
@@ -145,8 +150,15 @@ export class KeyedJobs {
     return this.#restored === null
   }
 
-  /** Adds a new job, which must already be recorded as open in its partition's ledger of job states. */
-  admit(tracked: TrackedJob, content: JobContent): void {
+  /** Adds a job that was just taken from the new jobs. */
+  admit(job: NewJob): void {
+    const sequence = this.#sequence + 1
+    this.windows.add(job)
+    // A job that became surplus counts too.
+    this.#sequence = sequence
+  }
+
+  #admitOpen(tracked: TrackedJob, content: JobContent): void {
     const keyedJob = this.#keyedJobOf(tracked, content, false)
     const previousFirst = this.#order.firstOf(keyedJob)
     this.#add(keyedJob)
@@ -158,6 +170,8 @@ export class KeyedJobs {
   /** Adds a job that the previous coordinator left open. */
   restore(tracked: TrackedJob, content: JobContent): void {
     const { attempts, crashCount } = tracked.job
+    // It may have expired in the middle of its key's surplus.
+    if (attempts === 0 && awaitsDeadLetter(tracked.job)) return
     const hasBegun = attempts > 0 || crashCount > 0 || this.#staged.has(tracked)
     this.#restored?.push(this.#keyedJobOf(tracked, content, hasBegun))
   }
@@ -200,14 +214,16 @@ export class KeyedJobs {
   finish(tracked: TrackedJob, afterSave: AfterSave): void {
     this.withdraw(tracked)
     this.#unsavedFinishCount++
-    afterSave.add(() => this.#unblockKey(tracked))
+    afterSave.add(() => {
+      this.#unsavedFinishCount--
+      const keyedJob = this.#jobs.get(tracked)
+      this.#jobs.delete(tracked)
+      if (keyedJob !== undefined) this.windows.onFinished(keyedJob, () => this.#unblockKey(keyedJob))
+    })
   }
 
-  #unblockKey(tracked: TrackedJob): void {
-    this.#unsavedFinishCount--
-    const keyedJob = this.#jobs.get(tracked)
-    this.#jobs.delete(tracked)
-    const next = keyedJob === undefined ? null : this.#order.remove(keyedJob)
+  #unblockKey(keyedJob: KeyedJob): void {
+    const next = this.#order.remove(keyedJob)
     // The next job may already be finished, be about to be dead-lettered, or be acknowledged in an open transaction.
     if (next === null || !this.#open.isWaiting(next.tracked) || this.#staged.has(next.tracked)) return
     if (next.wasDelivered) this.#open.ledgerOf(next.tracked).setNotBefore(next.tracked.job, 0)
@@ -218,6 +234,7 @@ export class KeyedJobs {
     keyedJob.sequence = ++this.#sequence
     this.#jobs.set(keyedJob.tracked, keyedJob)
     this.#order.add(keyedJob, this.#open.ledgers.length)
+    this.windows.onAdded(keyedJob)
   }
 
   #keyedJobOf(tracked: TrackedJob, content: JobContent, hasBegun: boolean): KeyedJob {
@@ -227,7 +244,6 @@ export class KeyedJobs {
       key: orderingKeyOf(content),
       timestampMs: content.timestampMs,
       priority: this.#hasPriorities ? (tracked.options?.priority ?? partitionPriority) : PRIORITIES.normal,
-      bytes: sizeOf(content),
       sequence: 0,
       wasDelivered: hasBegun,
       isReady: false,

@@ -12,6 +12,7 @@ import type { KeyedJob } from './key-order.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { NewJob } from './new-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
+import type { Surplus } from './surplus.ts'
 import { type Claim, includesPartition, type TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedSelectionOptions {
@@ -19,6 +20,7 @@ export interface KeyedSelectionOptions {
   readonly open: OpenJobs
   readonly keyed: KeyedJobs
   readonly backlog: Backlog
+  readonly surplus: Surplus
   /** If true, all jobs of the backlog are admitted, because any of them may have the highest priority. */
   readonly hasPriorities: boolean
   /** Whether the partition is known to have records that were not added to the backlog yet. */
@@ -60,16 +62,18 @@ export class KeyedSelection {
 
   /** Takes the next job to deliver. Null if there is none, or if it must wait for a confirmation or for its content. */
   take(partitions: Claim['partitions']): TrackedJob | null {
-    const { keyed } = this.#options
+    const { keyed, surplus } = this.#options
     const first = keyed.isRestored ? this.#findCandidate(partitions) : null
     if (first === null) return null
-    if (!this.#checkConfirmed(first) || !this.#checkLoaded(first)) {
+    const { tracked, key, timestampMs } = first
+    const awaitsRescan = key !== null && surplus.mayPrecedeElsewhere(tracked.partition, key, timestampMs)
+    if (awaitsRescan || !this.#checkConfirmed(first) || !this.#checkLoaded(first)) {
       this.isWaiting = true
       return null
     }
     keyed.readyJobs.take(first, partitions)
     first.wasDelivered = true
-    return first.tracked
+    return tracked
   }
 
   #findCandidate(partitions: Claim['partitions']): KeyedJob | null {
@@ -93,17 +97,16 @@ export class KeyedSelection {
       const isPastLookahead = first !== null && keyed.sequence - first.sequence >= lookahead
       if (isPastLookahead && next.content.timestampMs > first.timestampMs) return first
       newJobs.shift(next.partition)
-      if (!backlog.skipIfUnwanted(next))
-        keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
+      if (!backlog.skipIfUnwanted(next)) keyed.admit(next)
     }
   }
 
   /**
-   * Compares the first new job of each partition, and returns the oldest. If that job's partition has reached its limit
-   * of open jobs, only a job without a key can be admitted.
+   * Compares the first new job of each partition, and returns the oldest. If there is no capacity for that job, only
+   * a job without a key can be admitted.
    */
   #nextToAdmit(): NewJob | null {
-    const { open, backlog } = this.#options
+    const { open, keyed, backlog } = this.#options
     let earliest: NewJob | null = null
     let keyless: NewJob | null = null
     for (let partition = 0; partition < open.ledgers.length; partition++) {
@@ -112,7 +115,7 @@ export class KeyedSelection {
       if (earliest === null || job.content.timestampMs < earliest.content.timestampMs) earliest = job
       if (job.content.key === null && open.hasCapacity(partition)) keyless ??= job
     }
-    return earliest !== null && open.hasCapacity(earliest.partition) ? earliest : keyless
+    return earliest !== null && keyed.windows.hasCapacity(earliest) ? earliest : keyless
   }
 
   /** Whether the job needs no further confirmation. If it needs one, requests it, unless one is already in progress. */
@@ -134,7 +137,7 @@ export class KeyedSelection {
     let bytes = 0
     for (const keyedJob of keyed.readyJobs.firstInLaneOf(first, LOAD_COUNT_MAX)) {
       if (keyedJob.tracked.content === null) open.load(keyedJob.tracked)
-      bytes += keyedJob.bytes
+      bytes += keyedJob.tracked.bytes
       if (bytes >= LOAD_BYTES_MAX) break
     }
     return false

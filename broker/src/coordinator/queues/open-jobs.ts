@@ -13,8 +13,8 @@ import { positionOf, type TrackedJob } from './waiting-workers.ts'
 /** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
 /**
- * The open-job limit for queues that process the jobs of each key in order. It is higher because many jobs may be
- * waiting behind a few slow keys. Once they fill the limit, jobs of other keys are blocked too.
+ * The open-job limit for queues that process the jobs of each key in order. It is higher because every slow key keeps
+ * jobs open (key-windows.ts).
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** A partition may open this many jobs even if other queues have exhausted the broker's budget. */
@@ -81,19 +81,29 @@ export class OpenJobs {
 
   /** Tracks jobs that were taken from the ledger's parked ones, and requests their contents. */
   unpark(partition: number, jobs: readonly ParkedJob[]): void {
-    for (const parked of jobs) {
-      const tracked = trackedJob(partition, this.ledgers[partition]!.unpark(parked), null)
-      this.tracked[partition]!.set(parked.offset, tracked)
-      this.load(tracked)
-    }
+    for (const parked of jobs) this.#trackUnread(partition, this.ledgers[partition]!.unpark(parked))
     this.budget.add(jobs.length, -jobs.length)
   }
 
-  /** Finishes the parked jobs below `offset`. */
-  dropParkedBelow(partition: number, offset: number): void {
+  /** Opens the first page of a partition's surplus for immediate delivery, and requests the contents. */
+  openSurplusPage(partition: number): void {
+    const ledger = this.ledgers[partition]!
+    const offsets = ledger.surplus.offsetsOn(pageOf(ledger.surplus.firstOffset))
+    for (const offset of offsets) this.#trackUnread(partition, ledger.openSurplus(offset, 0))
+    this.budget.add(offsets.length, 0)
+  }
+
+  #trackUnread(partition: number, job: Job): void {
+    const tracked = trackedJob(partition, job, null)
+    this.tracked[partition]!.set(job.offset, tracked)
+    this.load(tracked)
+  }
+
+  /** Finishes the parked and surplus jobs below `offset`. */
+  dropUntrackedBelow(partition: number, offset: number): void {
     const ledger = this.ledgers[partition]!
     const countBefore = ledger.parked.count
-    ledger.dropParkedBelow(offset)
+    ledger.dropUntrackedBelow(offset)
     this.budget.add(0, ledger.parked.count - countBefore)
   }
 
@@ -120,7 +130,7 @@ export class OpenJobs {
   delete(tracked: TrackedJob): void {
     this.tracked[tracked.partition]!.delete(tracked.job.offset)
     this.budget.add(-1, 0)
-    if (tracked.content !== null) this.#cachedBytes -= sizeOf(tracked.content)
+    if (tracked.content !== null) this.#cachedBytes -= tracked.bytes
     tracked.content = null
   }
 
@@ -129,7 +139,7 @@ export class OpenJobs {
    * @param ignoresLimit whether the job is about to be delivered, in which case the size limit does not apply.
    */
   cache(tracked: TrackedJob, content: JobContent, ignoresLimit: boolean): void {
-    const bytes = sizeOf(content)
+    const { bytes } = tracked
     if (tracked.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !ignoresLimit)) return
     this.#cachedBytes += bytes
     tracked.content = content
@@ -146,7 +156,12 @@ export class OpenJobs {
     tracked.isLoading = true
   }
 
-  /** Returns and clears the requests that {@link load} has queued. */
+  /** Queues a request to read a job that is not open. */
+  requestContent(position: JobPosition): void {
+    this.#loadRequests.push(position)
+  }
+
+  /** Returns and clears the queued requests. */
   takeLoadRequests(): readonly JobPosition[] {
     const missing = this.#loadRequests
     this.#loadRequests = []
@@ -204,6 +219,9 @@ function trackedJob(partition: number, job: Job, loaded: NewJob | null): Tracked
     job,
     timestampMs: loaded === null ? null : loaded.content.timestampMs,
     options: loaded === null ? null : loaded.options,
+    key: null,
+    bytes: loaded === null ? 0 : sizeOf(loaded.content),
+    holdsPlace: false,
     content: null,
     worker: null,
     lockMs: 0,

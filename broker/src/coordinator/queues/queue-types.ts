@@ -205,4 +205,19 @@ export interface QueueRules {
   readonly isKeyOrdered: boolean
   /** Whether each partition is a priority: see priorities.ts. */
   readonly hasPriorities: boolean
+  /** Set if the keys take turns: see key-turns.ts. */
+  readonly perKey?: KeyLimits | undefined
+}
+
+export interface KeyLimits {
+  /** The number of jobs of one key that workers may hold; Infinity = no limit. */
+  readonly concurrency: number
+  readonly rateLimit: GroupControls['rateLimit']
+}
+
+/** The jobs of one key, except those that await a retry. */
+export interface KeyBacklog {
+  readonly key: Buffer | null
+  readonly ready: number
+  readonly taken: number
 }

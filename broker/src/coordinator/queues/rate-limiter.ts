@@ -4,7 +4,7 @@
  * Invariant: if every {@link RateLimiter.recordDelivery} waits for {@link RateLimiter.nextAllowedMs}, no interval of
  * `periodMs` has more than `max` deliveries.
  *
- * Deliveries that are less than 1/1,000 of the period apart share one entry, which expires with the latest of them.
+ * Deliveries that are close together share one entry, which expires with the latest of them.
  * Sharing bounds the memory, and can only make the limit stricter.
  */
 
@@ -20,17 +20,23 @@ interface Entry {
   count: number
 }
 
-const ENTRIES_PER_PERIOD = 1000
-
 export class RateLimiter {
   /** The limit, which may be replaced. Deliveries still in the window then count against the new limit. */
   limit: RateLimit
   /** The deliveries in the window, oldest first. */
   readonly #entries: Entry[] = []
+  readonly #entryCountMax: number
   #count = 0
 
-  constructor(limit: RateLimit) {
+  /** @param entryCountMax the number of entries per period. */
+  constructor(limit: RateLimit, entryCountMax = 1000) {
     this.limit = limit
+    this.#entryCountMax = entryCountMax
+  }
+
+  /** The time from which no delivery is counted any more. */
+  get idleFromMs(): number {
+    return (this.#entries.at(-1)?.lastMs ?? Number.NEGATIVE_INFINITY) + this.limit.periodMs
   }
 
   /** The number of entries in memory. */
@@ -62,7 +68,7 @@ export class RateLimiter {
     this.#expire(nowMs)
     this.#count++
     const last = this.#entries.at(-1)
-    if (last === undefined || nowMs - last.firstMs >= this.limit.periodMs / ENTRIES_PER_PERIOD) {
+    if (last === undefined || nowMs - last.firstMs >= this.limit.periodMs / this.#entryCountMax) {
       this.#entries.push({ firstMs: nowMs, lastMs: nowMs, count: 1 })
       return
     }

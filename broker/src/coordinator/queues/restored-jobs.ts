@@ -6,6 +6,7 @@
  * jobs are urgent. In other queues, only the jobs that can be redelivered immediately are urgent.
  */
 import type { Backlog } from './backlog.ts'
+import { orderingKeyOf, sizeOf } from './job-content.ts'
 import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
@@ -68,6 +69,8 @@ export class RestoredJobs {
     const { job } = tracked
     tracked.timestampMs = content.timestampMs
     tracked.options = policy.optionsOf(content)
+    tracked.bytes = sizeOf(content)
+    if (policy.rules.perKey !== undefined) tracked.key = orderingKeyOf(content)
     open.cache(tracked, content, keyed === null && job.deadlineMs === 0 && open.hasRoomForDue(content))
     backlog.scheduleScanBy(policy.expiryMs(content.timestampMs, tracked.options))
     keyed?.restore(tracked, content)

@@ -2,7 +2,8 @@
  * Converts between the in-memory state of an open (unfinished) queue job, which is its entry in a JobLedger, and its
  * stored form, {@link UnfinishedJob}.
  *
- * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp.
+ * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. A negative one marks an entry for several
+ * jobs: see {@link surplusEntry}.
  */
 import type { UnfinishedJob } from '../consumer-groups/group-records.ts'
 import type { ParkedJob } from './parked-jobs.ts'
@@ -95,6 +96,40 @@ export function finishedAheadEntry(offset: number): UnfinishedJob {
  */
 export function isFinishedAheadOfCursor({ notBeforeMs }: Pick<UnfinishedJob, 'notBeforeMs'>): boolean {
   return notBeforeMs === FINISHED_AHEAD_OF_CURSOR
+}
+
+/** An entry of surplus jobs covers at most this many offsets. */
+export const SURPLUS_SPAN = 32
+
+/**
+ * Creates the entry for surplus jobs (surplus-jobs.ts). Its `offset` is the first job, `attempts` has a bit for each
+ * of the following offsets, and `notBeforeMs` is the complement of the key mask.
+ * @param bits one for each offset from `startOffset` on; not 0.
+ */
+export function surplusEntry(startOffset: number, bits: number, keyMask: number): UnfinishedJob {
+  const first = 31 - Math.clz32(bits & -bits)
+  return { offset: startOffset + first, attempts: (bits >>> first) >>> 1, notBeforeMs: ~keyMask }
+}
+
+export function isSurplus({ notBeforeMs }: Pick<UnfinishedJob, 'notBeforeMs'>): boolean {
+  return notBeforeMs < 0
+}
+
+export function surplusKeyMask({ notBeforeMs }: UnfinishedJob): number {
+  return ~notBeforeMs
+}
+
+export function surplusOffsets({ offset, attempts }: UnfinishedJob): number[] {
+  const offsets = [offset]
+  for (let bits = attempts, next = offset + 1; bits !== 0; bits >>>= 1, next++) if (bits & 1) offsets.push(next)
+  return offsets
+}
+
+/** The number of jobs that an entry stands for. */
+export function jobCountOf(entry: UnfinishedJob): number {
+  let count = 1
+  if (isSurplus(entry)) for (let bits = entry.attempts; bits !== 0; bits &= bits - 1) count++
+  return count
 }
 
 /** Whether the job only waits for its dead letter to be written. */

@@ -10,6 +10,12 @@ export interface TrackedJob {
   /** The timestamp of the job's record. For a job restored from saved state, it is null until the record is read. */
   timestampMs: number | null
   options: JobOptions | null
+  /** In a queue with fair order: its key's bytes as latin1. */
+  key: string | null
+  /** The size of its content; 0 until its record is read. */
+  bytes: number
+  /** Whether it counts against the concurrency of its key (key-turns.ts). */
+  holdsPlace: boolean
   /** Null if the content is not cached. */
   content: JobContent | null
   worker: Worker | null

@@ -7,6 +7,8 @@
  */
 
 import type { GroupEntryMessage, JobPageMessage } from '@stratalog/bucket'
+import { StratalogError } from '@stratalog/proto'
+import { allows, levelOf } from '../../config/feature-levels.ts'
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
 import {
@@ -16,7 +18,12 @@ import {
 } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ID_BYTES_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
-import { isFinishedAheadOfCursor } from '../../coordinator/queues/stored-job.ts'
+import {
+  isFinishedAheadOfCursor,
+  isSurplus,
+  SURPLUS_SPAN,
+  surplusOffsets,
+} from '../../coordinator/queues/stored-job.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { CLUSTER } from '../../security/access-control.ts'
@@ -102,9 +109,13 @@ export class BackupApi {
    * the coordinator.
    */
   async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
-    const { access, coordinators } = this.#broker
+    const { access, coordinators, image } = this.#broker
     access.assertOnCluster(context, 'alter')
     checkState(request.state)
+    if (request.state.kind === 'queue' && request.state.openJobs.some(isSurplus) && !allows(image(), 'surplus-jobs')) {
+      const text = `the progress of group ${request.groupId} requires feature level ${levelOf('surplus-jobs')}`
+      throw new StratalogError('INVALID_REQUEST', text, { hint: 'Run `stratalog cluster upgrade`.' })
+    }
     await coordinators.send(request.groupId, IMPORT_GROUP_STATE, request)
   }
 
@@ -224,10 +235,13 @@ function checkState(state: GroupBackupState): void {
     case 'queue': {
       checkRange('end_offset', state.endOffset)
       let nextOffset = 0
-      for (const { offset, notBeforeMs } of state.openJobs) {
+      for (const job of state.openJobs) {
+        const { offset, notBeforeMs } = job
         const offsetMax = isFinishedAheadOfCursor({ notBeforeMs }) ? Number.MAX_SAFE_INTEGER : state.endOffset - 1
         checkRange('open_offsets', offset, offsetMax, nextOffset)
-        checkRange('not_before_ms', notBeforeMs)
+        checkRange('not_before_ms', notBeforeMs, Number.MAX_SAFE_INTEGER, -(2 ** 31))
+        const spanEnd = offset - (offset % SURPLUS_SPAN) + SURPLUS_SPAN
+        if (isSurplus(job)) checkRange('open_offsets', surplusOffsets(job).at(-1)!, spanEnd - 1)
         nextOffset = offset + 1
       }
     }

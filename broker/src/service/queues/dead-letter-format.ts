@@ -5,6 +5,7 @@ import {
   DEAD_LETTER_STACK_HEADER,
   DEAD_SUFFIX,
   JOB_HEADERS,
+  jobIdOf,
 } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/queues/priorities.ts'
@@ -79,7 +80,7 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
     (header, index) => index < removalStartIndex || !header.key.startsWith(DEAD_LETTER_HEADER_PREFIX),
   )
   const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
-  const job = withHeader(
+  let job = withHeader(
     { key, value, headers: keptHeaders, priority: priorityOf(keptHeaders, partition) },
     JOB_HEADERS.redriven,
     queue,
@@ -87,6 +88,8 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
   const group = textOf(headers, DEAD_HEADERS.group)
   // A negative partition means that the queue rejected the job. No group has seen it, so it goes to all groups.
   if (!group || partition < 0) return job
+  const [originalId] = jobIdOf(queue + DEAD_SUFFIX, '', headers).split('/')
+  job = withHeader(job, JOB_HEADERS.originalId, originalId!)
   // Deliver the job only to the group in which it failed. A group named after the queue follows the queue's new name.
   return withHeader(job, JOB_HEADERS.onlyGroup, group === textOf(headers, DEAD_HEADERS.topic) ? queue : group)
 }

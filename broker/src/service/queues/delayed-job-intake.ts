@@ -16,6 +16,7 @@ import type { TopicBinding } from './delayed-job-binding.ts'
 import { assertStorable, storedBytes } from './delayed-job-check.ts'
 import { generateJobId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
 import { JobPlan } from './delayed-job-plan.ts'
+import type { JobSender } from './delayed-job-sender.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
 import { ID_PLACEHOLDER, ID_RETENTION_MS, isSchedule } from './job-times.ts'
 import type { TopicView } from './topic-view.ts'
@@ -36,6 +37,8 @@ export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
 
 export interface AddedJobs {
   readonly ids: readonly string[]
+  /** The indexes of the jobs that were dropped as duplicates. Absent if the coordinator has release 0.5.0. */
+  readonly duplicates?: readonly number[] | undefined
   /** Whether any of the jobs is already due but has not been enqueued yet. */
   readonly isPending: boolean
 }
@@ -44,6 +47,7 @@ export interface JobIntakeOptions {
   readonly table: DelayedJobTable
   /** Ties the stored jobs to the id of the queue's topic. */
   readonly binding: TopicBinding
+  readonly sender: Pick<JobSender, 'sendAtOnce' | 'finish'>
   readonly topics: Pick<TopicView, 'tryCatchUp'>
   readonly clock: Pick<Clock, 'nowMs'>
   /** Runs a task exclusively, so that no job is enqueued or removed until it finishes. */
@@ -59,10 +63,11 @@ interface PutRequest {
   readonly reject: (error: unknown) => void
 }
 
-/** The seed from which a request's generated ids are derived. */
+/** The contents of a request marker: the seed of the request's generated ids, and its result. */
 interface IdSeed {
   readonly sequence: number
   readonly suffix: string
+  readonly duplicates?: number[]
 }
 
 /** Maximum time that a request waits for its due jobs to be enqueued. */
@@ -97,8 +102,7 @@ export class JobIntake {
     if (jobs.length === 0) return { ids: [], isPending: false }
     for (const job of jobs) assertStorable(this.#options.table.queue, job)
     const { promise, resolve, reject } = withResolvers<AddedJobs>()
-    const isDeduplicated = jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
-    const markerId = requestId === '' || isDeduplicated ? null : requestMarkerId(requestId)
+    const markerId = requestId === '' ? null : requestMarkerId(requestId)
     const bytes = jobs.reduce((sum, job) => sum + storedBytes(job), 0)
     this.#waiting.push({ jobs, markerId, bytes, resolve, reject })
     if (!this.#isDraining) void this.#drain()
@@ -132,12 +136,12 @@ export class JobIntake {
     await topics.tryCatchUp()
     if ((await this.#areIndependentOfStoredJobs(requests)) && binding.topicId !== null) {
       // Not awaited, so that the next batch can start. `#store` passes any failure on to each request.
-      this.#store(requests, new Map()).catch(() => undefined)
+      this.#store(requests, new Map(), false).catch(() => undefined)
       return
     }
     await runExclusively(async () => {
       await binding.bind()
-      await this.#store(requests, await this.#storedJobsOf(requests))
+      await this.#store(requests, await this.#storedJobsOf(requests), true)
     })
   }
 
@@ -147,56 +151,58 @@ export class JobIntake {
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
     return (
       !markerIds.some((markerId) => this.#unappliedMarkerIds.has(markerId)) &&
-      (await this.#findAll(markerIds)).length === 0
+      (await this.#options.table.findAll(markerIds)).length === 0
     )
   }
 
   async #storedJobsOf(requests: readonly PutRequest[]): Promise<ReadonlyMap<string, DueJob>> {
     await this.#options.table.whenStoreCaughtUp()
-    const markers = await this.#findAll(requests.flatMap(({ markerId }) => markerId ?? []))
+    const markers = await this.#options.table.findAll(requests.flatMap(({ markerId }) => markerId ?? []))
     const ids = requests.flatMap(({ jobs, markerId }) => {
       const marker = markers.find(({ jobId }) => jobId === markerId)
       return marker === undefined ? jobs.flatMap(({ jobId }) => jobId ?? []) : idsOf(jobs, seedOf(marker))
     })
-    const jobs = await this.#findAll([...ids, ...ids.map(immediateId)])
+    const jobs = await this.#options.table.findAll([...ids, ...ids.map(immediateId)])
     return new Map([...markers, ...jobs].map((job) => [job.jobId, job]))
   }
 
-  async #findAll(ids: readonly string[]): Promise<readonly DueJob[]> {
-    const found = await Promise.all([...new Set(ids)].map((jobId) => this.#options.table.find(jobId)))
-    return found.filter((job) => job !== null)
-  }
-
-  /** Saves the requests' jobs and resolves the requests. The save starts synchronously. */
-  async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>): Promise<void> {
-    const { table, clock } = this.#options
+  /**
+   * Saves the requests' jobs and resolves the requests.
+   * @param isStep whether due jobs may go straight to the queue. Otherwise the save starts synchronously.
+   */
+  async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>, isStep: boolean): Promise<void> {
+    const { table, sender, clock } = this.#options
     const nowMs = clock.nowMs()
     const plan = new JobPlan(stored, nowMs, expiryTimeMs(clock))
-    const idLists = requests.map((request) => this.#addToPlan(plan, request, nowMs))
+    const results = requests.map((request) => this.#addToPlan(plan, request, nowMs))
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
     for (const markerId of markerIds) this.#unappliedMarkerIds.add(markerId)
-    const saved = table.save(plan.change)
-    for (const [index, ids] of idLists.entries()) {
-      const overdue = ids.flatMap((jobId) => plan.overdue(jobId))
-      const enqueued = table.whenRemoved(overdue, ENQUEUE_WAIT_MS_MAX)
-      requests[index]!.resolve(saved.then(async () => ({ ids, isPending: !(await enqueued) })))
-    }
     const forget = (): void => {
       for (const markerId of markerIds) this.#unappliedMarkerIds.delete(markerId)
     }
-    table.whenStoreCaughtUp().then(forget, forget)
-    await saved
+    try {
+      const outcome = isStep ? await sender.sendAtOnce(plan.change) : null
+      const saved = outcome === null ? table.save(plan.change) : Promise.resolve()
+      for (const [index, result] of results.entries()) {
+        const overdue = outcome === 'sent' ? [] : result.ids.flatMap((jobId) => plan.overdue(jobId))
+        const enqueued = table.whenRemoved(overdue, ENQUEUE_WAIT_MS_MAX)
+        requests[index]!.resolve(saved.then(async () => ({ ...result, isPending: !(await enqueued) })))
+      }
+      await (outcome === null ? saved : sender.finish(outcome))
+    } finally {
+      table.whenStoreCaughtUp().then(forget, forget)
+    }
   }
 
-  /** @returns the ids of the request's jobs. */
-  #addToPlan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): readonly string[] {
+  #addToPlan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): Omit<AddedJobs, 'isPending'> {
     const marker = markerId === null ? null : plan.find(markerId)
-    if (marker !== null) return idsOf(jobs, seedOf(marker))
+    if (marker !== null) return { ids: idsOf(jobs, seedOf(marker)), duplicates: seedOf(marker).duplicates ?? [] }
     const { table, clock } = this.#options
     const groupId = table.queue
     const sequence = Math.max(this.#nextSequence, nowMs * SEQUENCES_PER_MS)
     this.#nextSequence = sequence + jobs.length
-    const seed: IdSeed = { sequence, suffix: randomBytes(ID_SUFFIX_BYTES).toString('hex') }
+    const duplicates: number[] = []
+    const seed: IdSeed = { sequence, suffix: randomBytes(ID_SUFFIX_BYTES).toString('hex'), duplicates }
     const ids = idsOf(jobs, seed)
     for (const [index, { jobId, dueMs, delayMs, unlessPut, ...content }] of jobs.entries()) {
       const wantedMs = delayMs === undefined || content.cron !== '' ? dueMs : nowMs + delayMs
@@ -210,13 +216,13 @@ export class JobIntake {
         value: { ...content, keepsId: jobId !== null, isPut: false },
       }
       if (jobId === null) plan.set(job)
-      else plan.put(job, { unlessPut, isRelative: delayMs !== undefined })
+      else if (!plan.put(job, { unlessPut, isRelative: delayMs !== undefined })) duplicates.push(index)
     }
     if (markerId !== null) {
       const value = { ...ID_PLACEHOLDER, value: Buffer.from(JSON.stringify(seed)) }
       plan.set({ groupId, jobId: markerId, dueMs: nowMs + ID_RETENTION_MS, value })
     }
-    return ids
+    return { ids, duplicates }
   }
 }
 

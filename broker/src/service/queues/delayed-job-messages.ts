@@ -53,7 +53,9 @@ export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
       return { queue, jobs: decoded, requestId }
     },
   },
-  response: jsonBody(v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
+  response: jsonBody(
+    v.object({ ids: v.array(v.string()), duplicates: v.array(v.number()).optional(), isPending: v.boolean() }),
+  ),
 }
 
 const JOB_REF_CODEC: BodyCodec<JobRef> = protobufCodec(

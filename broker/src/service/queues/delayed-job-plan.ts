@@ -55,8 +55,9 @@ export class JobPlan {
     this.#changed.set(job.jobId, job)
   }
 
-  put(job: DueJob, { unlessPut, isRelative }: PutRules): void {
-    if (unlessPut && this.#entriesWithId(job.jobId).some((other) => this.#isRecent(other))) return
+  /** @returns false if the job is dropped as a duplicate. */
+  put(job: DueJob, { unlessPut, isRelative }: PutRules): boolean {
+    if (unlessPut && this.#entriesWithId(job.jobId).some((other) => this.#isRecent(other))) return false
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
       this.set({ ...job, jobId: immediateId(job.jobId) })
@@ -67,6 +68,7 @@ export class JobPlan {
       if (former?.value.isPut) this.#keepDeduplicationId(former)
       this.set(job)
     }
+    return true
   }
 
   #entriesWithId(jobId: string): readonly DueJob[] {

@@ -8,6 +8,8 @@
  * and the queue's partition deduplicates it by the producer's sequence. While more jobs are due, the final save of one
  * batch is combined with the first save of the next.
  *
+ * Jobs that are due when they are put travel inside their dispatch, and enter the table only if the write fails.
+ *
  * Every method must run as a DelayedQueue step. Steps run one at a time, so nothing else changes the queue's delayed
  * jobs concurrently.
  */
@@ -93,6 +95,8 @@ export interface JobSenderOptions {
 
 export const RETRY_MS = 200
 const DUE_COUNT_MAX = 2000
+/** A larger job would not fit into one batch of the coordinator's log together with the rest of its change. */
+const CARRIED_BYTES_MAX = 1024 * 1024
 /** Errors after which the batch was not written and must be retried with a new producer id. */
 const PRODUCER_ID_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
@@ -124,9 +128,60 @@ export class JobSender {
     await table.whenStoreCaughtUp()
     const dispatch = await table.active.store.dispatchInProgress(table.queue)
     if (dispatch === null) return
-    const found = await Promise.all(dispatch.jobIds.map((jobId) => table.find(jobId)))
-    const jobs = found.filter((job) => job !== null)
-    await table.save(await this.#send(dispatch, jobs, true))
+    if (dispatch.jobs !== undefined) {
+      await this.#unload(dispatch, true)
+      return await this.recover()
+    }
+    await table.save(await this.#send(dispatch, await table.findAll(dispatch.jobIds), true))
+  }
+
+  /**
+   * Saves a change, and writes its due jobs to the queue without storing them in the table. {@link finish} must follow.
+   * @returns null if that is not possible, and nothing was saved; `stored` if the jobs are in the table after all.
+   */
+  async sendAtOnce({ removed = [], added = [] }: DelayedJobChange): Promise<'sent' | 'stored' | null> {
+    const table = this.#table
+    const { appender, clock, topicView } = this.#options
+    const { topicId } = this.#binding
+    const nowMs = expiryTimeMs(clock)
+    const due = added.filter(({ dueMs, value }) => dueMs <= nowMs && !value.isPut)
+    const isNew = removed.every(({ value }) => value.isPut) && due.every(({ value }) => !isSchedule(value))
+    if (due.length === 0 || !isNew || topicId === null || !topicView.canCarryJobs()) return null
+    const { partition, jobs } = nextBatch(
+      due.sort((a, b) => a.dueMs - b.dueMs),
+      topicView.layoutOf(table.queue),
+    )
+    if (jobs.length < due.length || storedBytes(jobs[0]!.value) > CARRIED_BYTES_MAX) return null
+    // Earlier jobs go first.
+    if (removed.length === 0 && table.nextDueMs <= nowMs) await this.sendDue(() => true)
+    if (!table.hasNothingDue()) return null
+    const dispatch = { ...(await this.#dispatchOf(topicId, { partition, jobs })), jobs }
+    const { batch, extraBytes, timestampMs } = await this.#batchOf(dispatch, jobs)
+    const carried = new Set(jobs)
+    const entries = added.flatMap((job) => (carried.has(job) ? (entryAfterRun(job, nowMs, timestampMs) ?? []) : job))
+    await table.save({ removed, added: entries, dispatch })
+    try {
+      await appender.append({ topic: table.queue, topicId, partition, extraBytes }, batch)
+      this.#advanceProducer(dispatch)
+      return 'sent'
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      await this.#unload(dispatch, error.code !== 'QUEUE_FULL')
+      return 'stored'
+    }
+  }
+
+  /** Completes {@link sendAtOnce}. The puts need not wait for this. */
+  async finish(outcome: 'sent' | 'stored'): Promise<void> {
+    await (outcome === 'sent' ? this.#table.save({ dispatch: null }) : this.recover())
+  }
+
+  /** Moves the jobs of a dispatch into the table, in place of their ids. The dispatch stays if it `mayBeWritten`. */
+  async #unload({ jobs = [], ...dispatch }: JobDispatch, mayBeWritten: boolean): Promise<void> {
+    const table = this.#table
+    const added = jobs.map((job, index) => ({ ...job, groupId: table.queue, jobId: dispatch.jobIds[index]! }))
+    await table.whenStoreCaughtUp()
+    await table.save({ removed: await table.findAll(dispatch.jobIds), added, dispatch: mayBeWritten ? dispatch : null })
   }
 
   /** Sends batch after batch until nothing more is due, or `shouldYield` returns true. */
@@ -158,7 +213,7 @@ export class JobSender {
     const { topicId } = this.#binding
     if (waiting.length === 0) return change
     if (topicId === null) {
-      table.nextDueMs = expiryTimeMs(clock) + RETRY_MS
+      table.postpone(RETRY_MS)
       return change
     }
     const denied = waiting.filter(({ value }) => !scheduleOwners.mayRun(table.queue, value))
@@ -167,13 +222,15 @@ export class JobSender {
     if (overlapping.length > 0) return await this.#skipRuns(change, overlapping)
     const batch = nextBatch(waiting, topicView.layoutOf(table.queue))
     if (batch.jobs.length < waiting.length) table.nextDueMs = expiryTimeMs(clock)
-    return await this.#dispatch(change, topicId, batch)
+    const dispatch = await this.#dispatchOf(topicId, batch)
+    await table.save({ ...change, dispatch })
+    return await this.#send(dispatch, batch.jobs, false)
   }
 
   /** Advances schedules to their next run without writing a job. */
   async #skipRuns(unsaved: DelayedJobChange, jobs: readonly DueJob[]): Promise<DelayedJobChange> {
     await this.#table.save(unsaved)
-    await this.#table.save(this.#changeAfterRun(jobs))
+    await this.#table.save(this.#changeAfterRun(jobs, null))
     this.#table.nextDueMs = expiryTimeMs(this.#options.clock)
     return NO_CHANGE
   }
@@ -181,32 +238,40 @@ export class JobSender {
   /**
    * Returns the change that removes the jobs that have run and stores their next runs. A schedule whose owner is over
    * quota skips runs until the owner is within quota again.
+   * @param putAtMs the timestamp of the jobs in the queue; null if they were not written.
    */
-  #changeAfterRun(jobs: readonly DueJob[]): DelayedJobChange {
+  #changeAfterRun(jobs: readonly DueJob[], putAtMs: number | null): DelayedJobChange {
     const { clock, scheduleOwners } = this.#options
-    const [ranAtMs, nowMs] = [expiryTimeMs(clock), clock.nowMs()]
+    const ranAtMs = expiryTimeMs(clock)
     const added = jobs
-      .map((job) => entryAfterRun(job, ranAtMs + scheduleOwners.charge(job.value), nowMs))
+      .map((job) => entryAfterRun(job, ranAtMs + scheduleOwners.charge(job.value), putAtMs))
       .filter((job) => job !== null)
     const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
     for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#table.count.markEnqueued(jobId)
     return { removed: jobs, added }
   }
 
-  async #dispatch(
-    unsaved: DelayedJobChange,
-    topicId: string,
-    { partition, jobs }: JobBatch,
-  ): Promise<DelayedJobChange> {
+  async #dispatchOf(topicId: string, { partition, jobs }: JobBatch): Promise<JobDispatch> {
     const target = partitionKeyOf({ topicId, partition })
     let producer = this.#producers.get(target)
     if (producer === undefined) {
       producer = { producerId: (await this.#options.newProducer()).producerId, sequence: 0 }
       this.#producers.set(target, producer)
     }
-    const dispatch = { topicId, partition, ...producer, jobIds: jobs.map(({ jobId }) => jobId) }
-    await this.#table.save({ ...unsaved, dispatch })
-    return await this.#send(dispatch, jobs, false)
+    return { topicId, partition, ...producer, jobIds: jobs.map(({ jobId }) => jobId) }
+  }
+
+  #advanceProducer({ producerId, sequence, jobIds, ...target }: JobDispatch): void {
+    this.#producers.set(partitionKeyOf(target), { producerId, sequence: (sequence + jobIds.length) % 2 ** 31 })
+  }
+
+  async #batchOf({ partition, producerId, sequence }: JobDispatch, jobs: readonly DueJob[]) {
+    const layout = this.#options.topicView.layoutOf(this.#table.queue)
+    const records = jobs.map((job) => withPriority(withPutId(job), layout))
+    const timestampMs = await this.#timestampFor(partition)
+    // The headers that the broker adds must not make a job too large.
+    const extraBytes = jobs.length > 1 ? 0 : Math.max(0, storedBytes(records[0]!) - storedBytes(jobs[0]!.value))
+    return { batch: buildJobBatch(records, timestampMs, producerId, sequence), extraBytes, timestampMs }
   }
 
   /**
@@ -216,7 +281,7 @@ export class JobSender {
    */
   async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<DelayedJobChange> {
     const table = this.#table
-    const { clock, onJobsRejected } = this.#options
+    const { onJobsRejected } = this.#options
     const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)
     // The batch may have been written. Keep the dispatch, so that recovery retries it if the queue is undeleted.
     if (error !== null && this.#options.topicView.isRetained(dispatch.topicId)) {
@@ -227,7 +292,7 @@ export class JobSender {
       (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || PRODUCER_ID_ERRORS.has(error.code))
     ) {
       if (error.code !== 'QUEUE_FULL') this.#producers.delete(partitionKeyOf(dispatch))
-      table.nextDueMs = expiryTimeMs(clock) + RETRY_MS
+      table.postpone(RETRY_MS)
       return { dispatch: null }
     }
     if (error !== null && jobs.length > 1) {
@@ -238,35 +303,27 @@ export class JobSender {
     this.#batchJobCountMax = Math.min(DUE_COUNT_MAX, this.#batchJobCountMax * 2)
     if (error !== null) {
       await onJobsRejected(table.queue, jobs, error)
-      await table.save({ ...this.#changeAfterRun(jobs), dispatch: null })
+      await table.save({ ...this.#changeAfterRun(jobs, null), dispatch: null })
       return NO_CHANGE
     }
-    const sequence = (dispatch.sequence + dispatch.jobIds.length) % 2 ** 31
     // A recovery may have truncated later dispatches from the coordinator's log. Their sequences must not be reused,
     // because the queue would drop the new batches as duplicates.
     if (isRetry) this.#producers.delete(partitionKeyOf(dispatch))
-    else this.#producers.set(partitionKeyOf(dispatch), { producerId: dispatch.producerId, sequence })
-    return { ...this.#changeAfterRun(jobs), dispatch: null }
+    else this.#advanceProducer(dispatch)
+    return { ...this.#changeAfterRun(jobs, this.#lastBatch.timestampMs), dispatch: null }
   }
 
   /**
    * @returns null if the batch is written, by this or an earlier attempt; otherwise the error that rejected it.
    * UNKNOWN_TOPIC_ID means that its topic was deleted.
    */
-  async #append(
-    { topicId, partition, producerId, sequence }: JobDispatch,
-    jobs: readonly DueJob[],
-    isRetry: boolean,
-  ): Promise<StratalogError | null> {
-    const { appender, clock, topicView } = this.#options
+  async #append(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<StratalogError | null> {
+    const { appender, clock } = this.#options
+    const { topicId, partition } = dispatch
     const { queue, active } = this.#table
     const isDeleted = (): boolean => this.#binding.topicId !== topicId
     if (isDeleted()) return new StratalogError('UNKNOWN_TOPIC_ID')
-    const layout = topicView.layoutOf(queue)
-    const records = jobs.map((job) => withPriority(withPutId(job), layout))
-    const batch = buildJobBatch(records, await this.#timestampFor(partition), producerId, sequence)
-    // The headers that the broker adds must not make a job too large.
-    const extraBytes = jobs.length > 1 ? 0 : Math.max(0, storedBytes(records[0]!) - storedBytes(jobs[0]!.value))
+    const { batch, extraBytes } = await this.#batchOf(dispatch, jobs)
     this.#runs.onEnqueued(jobs, null)
     for (let mayBeWritten = isRetry; !isDeleted(); ) {
       try {
@@ -314,10 +371,10 @@ function partitionKeyOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'p
 }
 
 /** The entry to store after a job has run: its next run, or its id for the deduplication window. */
-function entryAfterRun({ value, ...job }: DueJob, nextRunAfterMs: number, nowMs: number): DueJob | null {
+function entryAfterRun({ value, ...job }: DueJob, nextRunAfterMs: number, putAtMs: number | null): DueJob | null {
   const dueMs = nextRunMs(value, job.dueMs, nextRunAfterMs)
   if (dueMs !== null) return { ...job, dueMs, value }
-  return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_PLACEHOLDER } : null
+  return value.keepsId && putAtMs !== null ? { ...job, dueMs: putAtMs + ID_RETENTION_MS, value: ID_PLACEHOLDER } : null
 }
 
 function forbidsOverlap({ value }: DueJob): boolean {

@@ -36,11 +36,14 @@ export class DelayedJobTable {
   readonly count: DelayedJobCounter
   /** No job is due before this time. */
   nextDueMs = 0
+  /** Whether due jobs wait for `nextDueMs`, because the queue did not accept them. */
+  #isPostponed = false
   readonly #clock: Clock
   readonly #onApplied: () => void
   /** Callbacks for the removal of a job, by its key. */
   readonly #waiters = new Map<string, Set<() => void>>()
   #removals: Removal[] = []
+  readonly #unapplied = new Set<{ readonly earliestDueMs: number }>()
   #saving: Promise<unknown> = Promise.resolve()
   #isScanning = false
   /** The store position at which the next scan resumes; null = the beginning. See DueQuery. */
@@ -71,6 +74,24 @@ export class DelayedJobTable {
     return this.active.store.delayedJob({ groupId: this.queue, jobId })
   }
 
+  /** Like {@link find}. Omits the ids that are not stored. */
+  findAll(jobIds: readonly string[]): Promise<readonly DueJob[]> {
+    return this.active.store.delayedJobs(this.queue, [...new Set(jobIds)])
+  }
+
+  /** Whether no stored entry is due, also among the changes that the store has not applied yet. */
+  hasNothingDue(): boolean {
+    const nowMs = expiryTimeMs(this.#clock)
+    if (this.#isPostponed || this.nextDueMs <= nowMs) return false
+    return [...this.#unapplied].every(({ earliestDueMs }) => earliestDueMs > nowMs)
+  }
+
+  /** Leaves the due jobs in the table for a while. */
+  postpone(delayMs: number): void {
+    this.#isPostponed = true
+    this.nextDueMs = expiryTimeMs(this.#clock) + delayMs
+  }
+
   /**
    * Returns up to `countMax` jobs that are due, earliest first. Calls must not overlap.
    * @param unsaved jobs to skip, because their removal is about to be saved.
@@ -82,6 +103,7 @@ export class DelayedJobTable {
     this.#isScanning = true
     this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)
     this.nextDueMs = Number.POSITIVE_INFINITY
+    this.#isPostponed = false
     const isRemoved = (job: DelayedJobTime): boolean =>
       unsavedKeys.has(keyOf(job)) || this.#removals.some(({ keys }) => keys.has(keyOf(job)))
     try {
@@ -167,7 +189,10 @@ export class DelayedJobTable {
       this.#waiters.delete(key)
     }
     const earliestDueMs = Math.min(...added.map(({ dueMs }) => dueMs))
+    const addition = { earliestDueMs }
+    this.#unapplied.add(addition)
     void this.active.whenApplied().then(() => {
+      this.#unapplied.delete(addition)
       removal.isApplied = true
       this.#dropAppliedRemovals()
       if (earliestDueMs <= this.#scannedUntilMs) this.#restartScan()

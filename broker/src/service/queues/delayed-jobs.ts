@@ -10,6 +10,7 @@ import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
 import { DelayedQueue, type DelayedQueueOptions } from './delayed-queue.ts'
+import type { ReleasedId } from './id-release.ts'
 
 export interface DelayedJobsOptions extends DelayedQueueOptions {
   readonly coordinator: Pick<GroupCoordinator, 'activeOf' | 'activeCoordinators'>
@@ -48,6 +49,12 @@ export class DelayedJobs {
   /** @returns whether the job was still waiting. */
   async cancel(queue: string, jobId: string): Promise<boolean> {
     return await this.#queueOf(queue).cancel(jobId)
+  }
+
+  /** @param job null for all jobs. */
+  async releaseIds(queue: string, job: ReleasedId | null): Promise<void> {
+    const delayed = this.#queueOf(queue)
+    await (job === null ? delayed.forgetEnqueuedIds() : delayed.releaseId(job))
   }
 
   async count(queue: string): Promise<number> {

@@ -8,7 +8,9 @@
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { expiryTimeMs } from '../../runtime/clock.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import {
   type DelayedJobImport,
   type DelayedJobPage,
@@ -18,7 +20,7 @@ import {
 } from './delayed-job-backup.ts'
 import { REMOVAL_BATCH_SIZE, TopicBinding, type TopicBindingOptions } from './delayed-job-binding.ts'
 import { assertStorable } from './delayed-job-check.ts'
-import { isMarkerId } from './delayed-job-ids.ts'
+import { immediateId, isMarkerId } from './delayed-job-ids.ts'
 import { type AddedJobs, JobIntake, type NewDelayedJob } from './delayed-job-intake.ts'
 import {
   type DelayedJobList,
@@ -30,6 +32,8 @@ import {
 } from './delayed-job-listing.ts'
 import { JobSender, type JobSenderOptions, RETRY_MS } from './delayed-job-sender.ts'
 import { DelayedJobTable, type RemovedJob } from './delayed-job-table.ts'
+import type { ReleasedId } from './id-release.ts'
+import { ID_RETENTION_MS } from './job-times.ts'
 
 export interface DelayedQueueOptions extends JobSenderOptions, TopicBindingOptions {
   readonly warn: (error: unknown, text: string) => void
@@ -42,6 +46,9 @@ export class DelayedQueue {
   readonly #binding: TopicBinding
   readonly #intake: JobIntake
   readonly #sender: JobSender
+  /** The timestamps of the jobs whose ids are released next, by stored id. */
+  #releasedIds = new Map<string, number>()
+  readonly #releasing = new CoalescedTask(() => this.#releaseIds())
   #lastStep: Promise<unknown> = Promise.resolve()
   /** Steps that are running or waiting. */
   #stepCount = 0
@@ -58,14 +65,15 @@ export class DelayedQueue {
     this.#options = options
     this.#table = table
     this.#binding = binding
+    this.#sender = new JobSender(table, binding, options)
     this.#intake = new JobIntake({
       table,
       binding,
+      sender: this.#sender,
       topics,
       clock,
       runExclusively: (task) => this.#runStep(task),
     })
-    this.#sender = new JobSender(table, binding, options)
   }
 
   /** Whether nothing is stored or in progress, so that the object can be dropped. */
@@ -131,6 +139,24 @@ export class DelayedQueue {
       const plan = await planImport(active.store, queue, request, this.#options.clock.nowMs())
       await this.#table.save(plan)
       return plan.progress
+    })
+  }
+
+  /** Lets the job's id be put again. */
+  releaseId(job: ReleasedId): Promise<void> {
+    this.#releasedIds.set(job.jobId, job.putAtMs).set(immediateId(job.jobId), job.putAtMs)
+    return this.#releasing.run()
+  }
+
+  async #releaseIds(): Promise<void> {
+    const [table, putTimes] = [this.#table, this.#releasedIds]
+    this.#releasedIds = new Map()
+    await this.#runExclusively(async () => {
+      await table.whenStoreCaughtUp()
+      const entries = await table.findAll([...putTimes.keys()])
+      const isOfJob = ({ jobId, dueMs, value }: DueJob): boolean =>
+        value.isPut && dueMs - ID_RETENTION_MS <= putTimes.get(jobId)!
+      await table.save({ removed: entries.filter(isOfJob) })
     })
   }
 

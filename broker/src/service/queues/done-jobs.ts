@@ -105,26 +105,40 @@ export class DoneJobs {
    * @returns the same offsets after the deletion.
    */
   async delete(topic: QueueTopic, deletedEnds: readonly number[]): Promise<readonly number[]> {
-    const { cluster } = this.#options
-    const { topicId } = topic
     const progress = await this.#queryProgress(topic)
-    if (progress === null || awaitsOwnGroup(progress)) return deletedEnds
+    if (progress === null) return deletedEnds
     return await Promise.all(
-      deletedEnds.map(async (deletedEnd, partition) => {
-        const end = firstUnfinished(progress, partition)
-        if (!Number.isFinite(end) || end <= deletedEnd) return deletedEnd
-        try {
-          const finishedEnd = await this.#routedEnd(topic, progress, partition, end)
-          if (finishedEnd <= deletedEnd) return deletedEnd
-          await cluster.deleteRecords({ topicId, partition, beforeOffset: finishedEnd, validateOnly: false })
-          return finishedEnd
-        } catch (error) {
+      deletedEnds.map((deletedEnd, partition) =>
+        this.#deleteFinished(topic, progress, partition, deletedEnd).catch((error: unknown) => {
           // The next round retries the deletion.
           if (isStratalogError(error) && error.retriable) return deletedEnd
           throw error
-        }
-      }),
+        }),
+      ),
     )
+  }
+
+  /** Like {@link delete}, for a queue that is not open. @returns false if a coordinator is unavailable. */
+  async deleteAll(image: TopicImage): Promise<boolean> {
+    const topic = queueTopicOf(image)
+    const progress = await this.#queryProgress(topic)
+    if (progress === null) return false
+    await Promise.all(image.partitions.map(({ partition }) => this.#deleteFinished(topic, progress, partition, 0)))
+    return true
+  }
+
+  async #deleteFinished(
+    topic: QueueTopic,
+    progress: QueueProgress,
+    partition: number,
+    deletedEnd: number,
+  ): Promise<number> {
+    const end = firstUnfinished(progress, partition)
+    if (awaitsOwnGroup(progress) || !Number.isFinite(end) || end <= deletedEnd) return deletedEnd
+    const beforeOffset = await this.#routedEnd(topic, progress, partition, end)
+    if (beforeOffset <= deletedEnd) return deletedEnd
+    await this.#options.cluster.deleteRecords({ topicId: topic.topicId, partition, beforeOffset, validateOnly: false })
+    return beforeOffset
   }
 
   /**

@@ -6,6 +6,7 @@ import { BatchAppend } from './batch-append.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { serveDelayedJobs } from './delayed-job-messages.ts'
 import { DelayedJobs } from './delayed-jobs.ts'
+import { RELEASE_IDS, releaseIds } from './id-release.ts'
 import { FIND_JOB, formatJobPosition, LIST_JOBS, REMOVE_JOB } from './job-messages.ts'
 import { JobWriter } from './job-writer.ts'
 import type { QueueContext } from './queue-context.ts'
@@ -33,6 +34,7 @@ export function createQueueHost(broker: QueueContext): QueueHost {
     onJobsRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
   })
   serveDelayedJobs(requests, delayed)
+  requests.serve(RELEASE_IDS, ({ queue, job }) => delayed.releaseIds(queue, job).then(() => null))
   const queues = new QueueHost({ ...broker, deadLetters, delayed })
   new RedriveHost({ ...broker, host: queues, writer })
   serveJobRequests(broker, queues)
@@ -41,7 +43,8 @@ export function createQueueHost(broker: QueueContext): QueueHost {
 }
 
 /** Handles other brokers' requests to list, find and remove jobs. Runs on the queue group's coordinator. */
-function serveJobRequests({ requests, unroutedJobs, jobResponses }: QueueContext, queues: QueueHost): void {
+function serveJobRequests(broker: QueueContext, queues: QueueHost): void {
+  const { requests, unroutedJobs, jobResponses } = broker
   requests.serve(LIST_JOBS, async (request) => (await queues.open(request)).listJobs(request))
   requests.serve(FIND_JOB, async (request) => (await queues.open(request)).findJob(request.jobId))
   requests.serve(REMOVE_JOB, async (request) => {
@@ -49,6 +52,8 @@ function serveJobRequests({ requests, unroutedJobs, jobResponses }: QueueContext
     const found = await queue.findJob(request.jobId)
     // Check this first, so that an unknown job id does not create a group, as `queue.begin` would.
     if (found === null) return false
+    // First, so that a failure leaves the request safe to repeat.
+    await releaseIds(broker, request.queue, found.job.content)
     let isRemoved = await unroutedJobs.remove(request, found.job)
     if (!isRemoved) {
       await queue.begin()

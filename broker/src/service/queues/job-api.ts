@@ -1,10 +1,13 @@
 /** Lists, finds and removes individual jobs of a queue. Any broker serves these requests. */
 
+import { ORIGINAL_ID_PREFIX } from '@stratalog/proto'
+import { allows } from '../../config/feature-levels.ts'
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { withOwnerRedacted } from './delayed-job-api.ts'
 import type { DelayedJobStatus } from './delayed-job-listing.ts'
 import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
@@ -51,6 +54,11 @@ export class JobApi {
 
   constructor(options: JobApiOptions) {
     this.#options = options
+  }
+
+  /** Whether every broker finds a dead letter, and a redriven job, by the id that the job had before. */
+  get keepsIds(): boolean {
+    return allows(this.#options.image(), 'original-job-ids')
   }
 
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, authorization errors and coordinator errors. */
@@ -111,12 +119,14 @@ export class JobApi {
       throw invalidField('id', `id has ${id.length} characters; it must have 1 to ${ID_LENGTH_MAX}`)
     }
     await lookup.topic(name.queue)
-    return { ...name, jobId: id }
+    // A redriven job has left its position, but keeps it as its id.
+    const isOriginal = this.keepsIds && !isDeadLetterQueue(name.queue) && parseJobPosition(id) !== null
+    return { ...name, jobId: isOriginal ? ORIGINAL_ID_PREFIX + id : id }
   }
 
   /** Returns null for an id of the form `PARTITION@OFFSET`, which always refers to a job in the log. */
   async #findDelayed({ queue, jobId }: JobRef): Promise<DelayedJobStatus | null> {
-    if (parseJobPosition(jobId) !== null) return null
+    if (parseJobPosition(jobId.replace(ORIGINAL_ID_PREFIX, '')) !== null) return null
     return await this.#options.coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId })
   }
 }

@@ -1,7 +1,8 @@
 /**
  * Lists and finds the unfinished jobs of a group, omitting those that have expired or are for another group. Read-only.
  */
-import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
+import { JOB_HEADERS, jobIdOf, ORIGINAL_ID_PREFIX, StratalogError } from '@stratalog/proto'
+import type { JobBudget } from '../../coordinator/queues/job-budget.ts'
 import { sizeOf } from '../../coordinator/queues/job-content.ts'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type {
@@ -14,20 +15,26 @@ import type {
   JobStatus,
 } from '../../coordinator/queues/queue-types.ts'
 import { awaitsDeadLetter, countedAttempts, type Job } from '../../coordinator/queues/stored-job.ts'
-import { parseJobPosition } from './job-messages.ts'
-import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
+import { JobIdIndex } from './job-id-index.ts'
+import { formatJobPosition, parseJobPosition } from './job-messages.ts'
+import { type JobReader, READ_COUNT_MAX, type ReadJob } from './job-reader.ts'
 
 export interface JobListingOptions {
   readonly dispatch: JobDispatch
   readonly reader: JobReader
+  readonly queue: string
+  readonly budget: JobBudget
   /** The coordinator's epoch. */
   readonly epoch: number
   readonly nowMs: () => number
 }
 
 /** The jobs of one read. */
-interface Chunk {
-  readonly jobs: readonly JobStatus[]
+interface Chunk<Item = JobStatus> {
+  readonly jobs: readonly Item[]
   readonly endOffset: number
 }
 
@@ -38,11 +45,14 @@ const PAGE_BYTES_MAX = 2 * 1024 * 1024
 /** The number of never-dispatched jobs per partition that `hasExpiredJob` inspects. */
 const INSPECTED_COUNT = 100
 const PEEK_BYTES_MAX = 16 * 1024 * 1024
-/** The time limit of a search by id. Shorter than the timeout of a forwarded request. */
+/** The time that a search by id spends on the index. Shorter than the timeout of a forwarded request. */
 const SEARCH_MS_MAX = 8000
 
 export class JobListing {
   readonly #options: JobListingOptions
+  /** By partition. */
+  readonly #indexes: JobIdIndex[] = []
+  readonly #indexing = new CoalescedTask(() => this.#extendIndexes())
 
   constructor(options: JobListingOptions) {
     this.#options = options
@@ -93,14 +103,15 @@ export class JobListing {
   }
 
   /**
-   * @param id `PARTITION@OFFSET`, or an id that the producer gave the job. If several jobs have that id, the first one
-   * found is returned.
-   * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; any error from reading a partition.
+   * @param ref a position, or the id that the producer gave the job. After ORIGINAL_ID_PREFIX, it is the id that
+   * `jobIdOf` returns. If several jobs have the id, the newest is returned.
+   * Errors: REQUEST_TIMED_OUT while a long backlog is being indexed; OVERLOADED; any error from reading a partition.
    */
-  async find(id: string): Promise<JobStatus | null> {
-    const position = parseJobPosition(id)
-    if (position === null) return await this.#search(Buffer.from(id))
-    return await this.#findAtPosition(position)
+  async find(ref: string): Promise<JobStatus | null> {
+    const id = ref.replace(ORIGINAL_ID_PREFIX, '')
+    const position = id !== ref && isDeadLetterQueue(this.#options.queue) ? null : parseJobPosition(id)
+    const found = position && (await this.#findAtPosition(position))
+    return found !== null || (position !== null && id === ref) ? found : await this.#search(id)
   }
 
   /** Whether any partition has an expired job among its oldest never-dispatched jobs. Throws if a read fails. */
@@ -126,41 +137,86 @@ export class JobListing {
     return content === undefined ? null : this.#statusOf(jobPosition, content)
   }
 
-  async #search(putId: Buffer): Promise<JobStatus | null> {
-    const { dispatch, nowMs } = this.#options
-    const untilMs = nowMs() + SEARCH_MS_MAX
-    const hasId = ({ job }: JobStatus): boolean =>
-      job.content.headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.equals(putId) === true
-    for (const partition of dispatch.ledgers.keys()) {
-      for await (const { jobs } of this.#scan(partition, 0, null)) {
-        const found = jobs.find(hasId)
-        if (found !== undefined) return found
-        if (nowMs() < untilMs) continue
-        const text = `the backlog is too long to search for the id within ${SEARCH_MS_MAX} ms`
-        throw new StratalogError('REQUEST_TIMED_OUT', text, { hint: 'Identify the job as PARTITION@OFFSET.' })
+  async #search(id: string): Promise<JobStatus | null> {
+    await this.#indexing.run()
+    let newest: JobStatus | null = null
+    for (const [partition, index] of this.#indexes.entries()) {
+      for (const offset of index.candidates(id)) {
+        const found = await this.#findAtPosition({ partition, offset })
+        const rank = found === null ? -1 : this.#idsOf(partition, found.job).indexOf(id)
+        if (rank < 0) continue
+        if (rank === 0) return found
+        if (newest === null || found!.job.content.timestampMs > newest.job.content.timestampMs) newest = found
+        if (rank === 1) break
       }
     }
-    return null
+    return newest
   }
 
   /**
-   * Yields a partition's unfinished jobs, one chunk per read. Reads only the ranges that have open jobs (dispatched
-   * but unfinished) or new jobs (never dispatched).
-   * @param firstReadCount the number of records in the first read.
+   * The ids by which the index finds a job, best match first: its own id, unless that is its position in a queue; the id
+   * that it was put with; and for the dead letter of another group, the id of its job.
    */
+  #idsOf(partition: number, { offset, content: { headers } }: ReadJob): readonly (string | undefined)[] {
+    const { queue } = this.#options
+    const isLetter = isDeadLetterQueue(queue)
+    if (headers.length === 0 && !isLetter) return []
+    const position = formatJobPosition({ partition, offset })
+    const id = jobIdOf(queue, position, headers)
+    const putId = headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.toString()
+    return [id !== position || isLetter ? id : undefined, putId, /^\d+@\d+(?=\/)/.exec(id)?.[0]]
+  }
+
+  async #extendIndexes(): Promise<void> {
+    const { dispatch, budget, nowMs } = this.#options
+    const untilMs = nowMs() + SEARCH_MS_MAX
+    for (const [partition, ledger] of dispatch.ledgers.entries()) {
+      this.#indexes[partition] ??= new JobIdIndex(budget)
+      const index = this.#indexes[partition]
+      for await (const { jobs, endOffset } of this.#read(partition, index.endOffset, null)) {
+        if (jobs.length > 0) index.prune(ledger.firstOpenOffset)
+        if (budget.isParkingExhausted)
+          throw atCapacity('retrying-jobs', new StratalogError('OVERLOADED', 'no memory is left to index job ids'))
+        for (const job of jobs) for (const id of this.#idsOf(partition, job)) if (id) index.add(id, job.offset)
+        index.endOffset = endOffset
+        if (nowMs() < untilMs) continue
+        const text = `the ids of the backlog were not indexed within ${SEARCH_MS_MAX} ms`
+        throw new StratalogError('REQUEST_TIMED_OUT', text, { hint: 'Repeat the request, which continues the index.' })
+      }
+    }
+  }
+
+  /** Yields a partition's unfinished jobs; see {@link #read}. */
   async *#scan(
     partition: number,
     startOffset: number,
     state: JobState | null,
-    firstReadCount: number = READ_COUNT_MAX,
+    count?: number,
   ): AsyncGenerator<Chunk, void> {
+    for await (const { jobs, endOffset } of this.#read(partition, startOffset, state, count)) {
+      const statuses = jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
+      yield { jobs: statuses.filter((job) => state === null || job.state === state), endOffset }
+    }
+  }
+
+  /**
+   * Yields a partition's records, one chunk per read. Reads only the ranges that have open jobs (dispatched
+   * but unfinished) or new jobs (never dispatched).
+   * @param firstReadCount the number of records in the first read.
+   */
+  async *#read(
+    partition: number,
+    startOffset: number,
+    state: JobState | null,
+    firstReadCount: number = READ_COUNT_MAX,
+  ): AsyncGenerator<Chunk<ReadJob>, void> {
     const { dispatch, reader, nowMs } = this.#options
     const ledger = dispatch.ledgers[partition]!
     const [startMs, firstNewOffset] = [nowMs(), ledger.nextOffset]
-    const open = ledger.peekFrom(startOffset)
+    const includesNewJobs = state === null || state === 'ready'
+    const open = ledger.peekFrom(startOffset, includesNewJobs)
     const isWanted = (job: Job): boolean =>
       job.offset >= position && (state === null || stateOf(job, startMs) === state)
-    const includesNewJobs = state === null || state === 'ready'
     let [position, count] = [startOffset, firstReadCount]
     for (let next = open.next(); ; ) {
       while (!next.done && !isWanted(next.value)) next = open.next()
@@ -169,8 +225,7 @@ export class JobListing {
       position = includesNewJobs ? Math.min(openOffset, Math.max(position, firstNewOffset)) : openOffset
       const read = await reader.readFrom(partition, position, count)
       if (read.nextOffset <= position) return
-      const jobs = read.jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
-      yield { jobs: jobs.filter((job) => state === null || job.state === state), endOffset: read.nextOffset }
+      yield { jobs: read.jobs, endOffset: read.nextOffset }
       if (read.nextOffset >= read.visibleEnd) return
       position = read.nextOffset
       count = READ_COUNT_MAX

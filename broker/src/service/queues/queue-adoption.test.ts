@@ -5,7 +5,7 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { RequestContext } from '../request-context.ts'
 import { QueueAdoption, type QueueAdoptionOptions } from './queue-adoption.ts'
 
-const ANY_SHAPE = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
+const ANY_SHAPE = { partitionCount: 0, replicationFactor: 0, byKey: false, fair: false, priorities: false }
 
 /** Adopts a topic twice in a cluster whose controller is unavailable. */
 async function adopt(configs: Record<string, string>, wanted = ANY_SHAPE) {

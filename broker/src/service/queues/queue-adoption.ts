@@ -4,17 +4,19 @@
  *
  * Invariants: every change is made with the caller's own permissions. No change causes a record to be deleted earlier,
  * or overrides a value that was set explicitly. A change that is not applied is returned as a warning, and logged,
- * because some clients ignore warnings. Key order is applied or refused, because results depend on it.
+ * because some clients ignore warnings. An order and its limits are applied or refused, because results depend on
+ * them. Limits replace those that are set.
  */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
-import { resolveTopicConfig } from '../../config/topic-config.ts'
+import { resolveTopicConfig, topicConfigKey } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { brokersWith } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { sleepOn } from '../../runtime/clock.ts'
+import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
@@ -35,6 +37,9 @@ export interface RequestedQueueOptions {
   readonly replicationFactor: number
   /** Whether a job waits until the earlier jobs of its key are finished. */
   readonly byKey: boolean
+  /** Whether the keys take turns. */
+  readonly fair: boolean
+  readonly perKey?: { readonly concurrency: number; readonly rateMax: number; readonly ratePeriodMs: number } | null
   /** Whether the queue has one partition per priority. */
   readonly priorities: boolean
 }
@@ -64,7 +69,7 @@ export class QueueAdoption {
 
   async adopt(context: RequestContext, topic: TopicImage, wanted: RequestedQueueOptions): Promise<AdoptedTopic> {
     if (isInternalTopic(topic.name)) return { topic, warnings: [] }
-    if (wanted.byKey) await this.#orderByKey(context, topic)
+    await this.#applyOrder(context, topic, orderConfigsOf(wanted))
     const warnings = [
       await this.#keepUnfinishedJobs(context, topic),
       wanted.priorities ? await this.#addPriorities(context, topic) : null,
@@ -76,16 +81,20 @@ export class QueueAdoption {
   }
 
   /** Errors: INVALID_CONFIG; those of the change. */
-  async #orderByKey(context: RequestContext, topic: TopicImage): Promise<void> {
+  async #applyOrder(context: RequestContext, topic: TopicImage, wanted: Record<string, string>): Promise<void> {
     const { name, configs } = topic
-    if (resolveTopicConfig(configs, this.#options.topicDefaults).queueOrder === 'key') return
-    const obstacle = this.#configObstacle(context, topic, 'queue.order', 'key')
+    const currentOf = (key: string): string | undefined =>
+      configs.get(key) ?? this.#options.topicDefaults.get(key) ?? topicConfigKey(key)?.default
+    const changes = Object.entries(wanted).filter(([key, value]) => currentOf(key) !== value)
+    if (changes.length === 0) return
+    const obstacle = this.#configObstacle(context, topic, 'queue.order', wanted['queue.order']!)
     if (obstacle !== null) {
-      const hint = `Omit the order, or run: ${cli`topic alter ${name} --config queue.order=key`}`
-      const text = `queue ${name} is not ordered by key, and cannot be changed because ${obstacle}`
-      throw new StratalogError('INVALID_CONFIG', text, { topic: name, hint })
+      const settings = changes.map(([key, value]) => `${key}=${value}`)
+      const command = cli`topic alter ${name} ${settings.flatMap((setting) => ['--config', setting])}`
+      const text = `queue ${name} does not have ${settings.join(', ')}, and cannot be changed because ${obstacle}`
+      throw new StratalogError('INVALID_CONFIG', text, { topic: name, hint: `Omit the order, or run: ${command}` })
     }
-    await this.#set(context, topic, 'queue.order', 'key')
+    await this.#set(context, topic, Object.fromEntries(changes))
     await this.#awaitPropagation()
   }
 
@@ -166,7 +175,7 @@ export class QueueAdoption {
     const obstacle = this.#configObstacle(context, topic, key, value)
     if (obstacle !== null) return obstacle
     try {
-      await this.#set(context, topic, key, value)
+      await this.#set(context, topic, { [key]: value })
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
@@ -174,10 +183,10 @@ export class QueueAdoption {
     }
   }
 
-  async #set(context: RequestContext, { name }: TopicImage, key: string, value: string): Promise<void> {
+  async #set(context: RequestContext, { name }: TopicImage, set: Record<string, string>): Promise<void> {
     const { topics, logger } = this.#options
-    await topics.alterConfig(context, { name, set: { [key]: value }, unset: [], validateOnly: false, commandId: '' })
-    logger.info({ topic: name, key, value }, 'configured an existing topic for a queue client')
+    await topics.alterConfig(context, { name, set, unset: [], validateOnly: false, commandId: '' })
+    logger.info({ topic: name, ...set }, 'configured an existing topic for a queue client')
   }
 
   /**
@@ -218,6 +227,21 @@ export class QueueAdoption {
     if (this.#logged.size >= REMEMBERED_WARNINGS_MAX) this.#logged.clear()
     this.#logged.add(key)
     this.#options.logger.warn({ topic: name }, warning)
+  }
+}
+
+/** The topic settings for the requested order. Errors: INVALID_REQUEST. */
+export function orderConfigsOf({ byKey, fair, perKey }: RequestedQueueOptions): Record<string, string> {
+  if (byKey && fair) throw invalidField('fair', 'fair is given together with by_key; a queue has one order')
+  if (perKey && !fair) throw invalidField('per_key', 'per_key requires fair')
+  if (!fair) return byKey ? { 'queue.order': 'key' } : {}
+  return {
+    'queue.order': 'fair',
+    ...(perKey && {
+      'queue.key.concurrency': String(perKey.concurrency),
+      'queue.key.rate.max': String(perKey.rateMax),
+    }),
+    ...(perKey?.rateMax && { 'queue.key.rate.period.ms': String(perKey.ratePeriodMs) }),
   }
 }
 

@@ -4,6 +4,7 @@
  * A streaming worker connects directly to the group's coordinator. Other requests are forwarded to the coordinator.
  */
 
+import { randomUUID } from 'node:crypto'
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { PRIORITIES } from '../../coordinator/queues/priorities.ts'
 import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../../coordinator/queues/queue-types.ts'
@@ -174,7 +175,12 @@ export class QueueApi {
   }
 
   /** See {@link DelayedJobApi.put}. */
-  delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[], requestId = ''): Promise<AddedJobs> {
+  delay(
+    context: RequestContext,
+    queue: string,
+    jobs: readonly NewDelayedJob[],
+    requestId: string = randomUUID(),
+  ): Promise<AddedJobs> {
     return this.#options.delayedJobs.put(context, { queue, jobs, requestId })
   }
 
@@ -190,7 +196,10 @@ export class QueueApi {
     // twice, but is never missed.
     const scheduled = await this.#forward(COUNT_DELAYED_JOBS, { queue, groupId: queue })
     const stats = await this.#forward(DESCRIBE_QUEUE, name)
-    return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }
+    // Keys are record contents.
+    const largestKeys =
+      stats.largestKeys && this.#options.access.allows(context, 'read', 'topic', queue) ? stats.largestKeys : undefined
+    return { ...stats, largestKeys, scheduled, dead: await this.#deadCount(context, queue) }
   }
 
   async #deadCount(context: RequestContext, queue: string): Promise<number | null> {

@@ -4,6 +4,7 @@
  */
 
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { allows } from '../../config/feature-levels.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
 import { memoryShare } from '../../config/memory-limit.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
@@ -11,13 +12,14 @@ import { resolveTopicConfig, type TopicConfig } from '../../config/topic-config.
 import type { LogEnds } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { JobBudgets } from '../../coordinator/queues/job-budget.ts'
-import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
+import type { DeadJob, Delivery, DeliveryBudget, KeyLimits, QueueRules } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
 import { recordBytes } from '../record-bytes.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
+import { releaseIds } from './id-release.ts'
 import type { QueueTopic } from './job-reader.ts'
 import { Queue } from './queue.ts'
 import type { QueueContext } from './queue-context.ts'
@@ -109,6 +111,8 @@ export class QueueHost {
   readonly #hosted = new Map<string, HostedQueue>()
   /** The topics that a recovery has truncated, by coordinator term and topic id. */
   readonly #truncations = new WeakMap<ActiveCoordinator, Map<string, QueueTruncation>>()
+  /** The coordinator terms in which the finished jobs of closed queues were deleted. */
+  readonly #sweptTerms = new WeakSet<ActiveCoordinator>()
   readonly #expiry: QueueExpiry
   readonly #budgets: JobBudgets
   readonly #stopTimers: () => void
@@ -121,6 +125,7 @@ export class QueueHost {
     this.#budgets = { tracked: budgetOf('openJobs'), parked: budgetOf('retryingJobs') }
     const timerCancellers = [
       clock.every(IDLE_CHECK_INTERVAL_MS, () => void this.#closeIdle()),
+      clock.every(DELETION_INTERVAL_MS, () => void this.#deleteJobsOfClosedQueues()),
       clock.every(BOUNDED_DELETION_INTERVAL_MS, () => void this.#deleteFinishedJobs()),
     ]
     this.#stopTimers = () => {
@@ -144,6 +149,7 @@ export class QueueHost {
     requests.serve(COUNT_DELAYED_JOBS, ({ queue }) => options.delayed.count(queue))
     requests.serve(PURGE_QUEUE, async (name) => {
       if (!(await options.unroutedJobs.purge(name))) await (await this.openForWorkers(name)).purge()
+      await releaseIds(options, name.queue, null)
       return null
     })
   }
@@ -179,11 +185,13 @@ export class QueueHost {
       random: Math.random,
       isolation,
       truncation: this.#truncations.get(active)?.get(topicId),
-      rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
+      rules: this.#rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
+      mayKeepSurplus: () => allows(this.#options.image(), 'surplus-jobs'),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       persistsDeliveryState: this.#options.persistsDeliveryState,
       writeDeadLetter: async (dead, content) => {
         const { partition, offset } = dead.delivery
+        await releaseIds(this.#options, name, content)
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
         // Only the default group (named like the queue) responds to the job's producer; others process copies.
         if (groupId === name) void jobResponses.reportFailure(name, content.headers, dead.reason)
@@ -344,8 +352,14 @@ export class QueueHost {
       queue.close(new StratalogError('NOT_COORDINATOR', 'the isolation level has changed: retry the request'))
     }
     hosted.deliveryLimit = deliveryCountLimit
-    queue.applyConfig(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
+    queue.applyConfig(this.#rulesOf(name, config, hosted.deliveryLimit), partitions.length)
     return config
+  }
+
+  /** Fair order needs its feature level, which the controller cannot enforce for a default in a broker's file. */
+  #rulesOf(name: string, config: QueueConfig, deliveryLimit: number | null): QueueRules {
+    const isFair = config.queueOrder === 'fair' && allows(this.#options.image(), 'fair-queues')
+    return { ...rulesOf(name, config, deliveryLimit), perKey: isFair ? keyLimitsOf(config) : undefined }
   }
 
   async #closeIdle(): Promise<void> {
@@ -354,6 +368,32 @@ export class QueueHost {
       if (queue === null || (!queue.isClosed && queue.idleMs < IDLE_TIMEOUT_MS)) continue
       if (this.#hosted.get(key) === hosted) this.#hosted.delete(key)
       queue.close(new StratalogError('NOT_COORDINATOR', 'the queue was closed because it was idle'))
+    }
+  }
+
+  /** The dead letters of a queue are deleted once they are removed, unless their topic says `keep`. */
+  #deletesFinishedJobs({ name, configs }: TopicImage): boolean {
+    const { topicDefaults, deadLetterAccess } = this.#options
+    if ((configs.get('queue.done.jobs') ?? topicDefaults.get('queue.done.jobs')) === 'delete') return true
+    if (!isDeadLetterQueue(name) || configs.has('queue.done.jobs')) return false
+    return deadLetterAccess.isQueue(name.slice(0, -DEAD_SUFFIX.length))
+  }
+
+  /** The previous coordinator may have left finished jobs in a queue that nobody opens again. */
+  async #deleteJobsOfClosedQueues(): Promise<void> {
+    const { coordinator, image, doneJobs, warn } = this.#options
+    for (const active of [...coordinator.activeCoordinators()].filter((each) => !this.#sweptTerms.has(each))) {
+      this.#sweptTerms.add(active)
+      for (const { groupId, topicId } of [...active.queueGroups()]) {
+        const topic = image().topicsById.get(topicId)
+        if (topic === undefined || this.#hosted.has(`${groupId}/${topicId}`) || !this.#deletesFinishedJobs(topic))
+          continue
+        const isDone = await doneJobs.deleteAll(topic).catch((error: unknown) => {
+          if (!isStratalogError(error)) warn(error, 'finished jobs could not be deleted')
+          return false
+        })
+        if (!isDone) this.#sweptTerms.delete(active)
+      }
     }
   }
 
@@ -371,8 +411,9 @@ export class QueueHost {
     let isBounded = false
     try {
       const queue = await hosted.queue
-      const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
-      isBounded = queueDoneJobs === 'delete' && recordCountMax >= 0
+      const { recordCountMax } = this.#applyConfig(hosted, queue)
+      const deletesJobs = this.#deletesFinishedJobs(hosted.topicImage)
+      isBounded = deletesJobs && recordCountMax >= 0
       const countMin = isBounded ? hosted.pacing.deletedCountMin(recordCountMax, nowMs) : 1
       const deletedBeforeOffsets = hosted.topicImage.partitions.map(
         ({ partition }) => hosted.deletedBeforeOffsets[partition] ?? 0,
@@ -380,7 +421,7 @@ export class QueueHost {
       const hasFinishedJobs = queue
         .firstUnfinishedOffsets()
         .some((offset, partition) => offset - deletedBeforeOffsets[partition]! >= countMin)
-      if (queueDoneJobs === 'delete' && hasFinishedJobs && !queue.isClosed) {
+      if (deletesJobs && hasFinishedJobs && !queue.isClosed) {
         hosted.deletedBeforeOffsets = await doneJobs.delete(
           { ...hosted.topic, partitionCount: deletedBeforeOffsets.length },
           deletedBeforeOffsets,
@@ -412,6 +453,11 @@ function fixedBudget(bytesMax: number): DeliveryBudget {
 
 function groupConfigOf(active: ActiveCoordinator, groupId: string): ShareGroupConfig {
   return shareGroupConfig(active.settingsOf(groupId) ?? {})
+}
+
+function keyLimitsOf({ queueKeyConcurrency, queueKeyRateMax: max, queueKeyRatePeriodMs }: QueueConfig): KeyLimits {
+  const rateLimit = max === 0 ? null : { max, periodMs: queueKeyRatePeriodMs }
+  return { concurrency: queueKeyConcurrency || Number.POSITIVE_INFINITY, rateLimit }
 }
 
 /** Derives a queue's rules from its configuration. A dead-letter queue has no dead letters of its own. */

@@ -32,6 +32,7 @@ export interface ListedQueue {
   readonly partitionCount: number
   /** Whether jobs with the same key are delivered in order. */
   readonly byKey: boolean
+  readonly fair: boolean
   /** Whether the queue has job priorities. */
   readonly priorities: boolean
   /** The number of delayed jobs and schedules; null = unknown. */
@@ -88,6 +89,7 @@ export class QueueList {
         queue: name,
         partitionCount: partitions.length,
         byKey: queueOrder === 'key',
+        fair: queueOrder === 'fair',
         priorities: queuePriorities === 'yes',
         scheduled: scheduled === null ? 0 : (scheduled.get(name) ?? null),
         dead: this.#deadCount(context, name, byQueue.get(name + DEAD_SUFFIX) ?? []),

@@ -187,6 +187,7 @@ export function statsMessage({ controls, ...stats }: QueueState): stratalog.v1.D
     ...stats,
     oldestAtMs: stats.oldestAtMs ?? -1,
     partitions: [...stats.partitions],
+    largestKeys: stats.largestKeys ? { ...stats.largestKeys, keys: [...stats.largestKeys.keys] } : null,
     controls: controlsMessage(controls),
   }
 }
@@ -271,6 +272,12 @@ export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   response: protobufCodec(v1.DescribeQueueResponse, statsMessage, ({ scheduled: _, dead: __, ...stats }) => {
     return {
       ...stats,
+      largestKeys: stats.largestKeys
+        ? {
+            keys: stats.largestKeys.keys.map(({ key, ready, taken }) => ({ key: bufferOf(key), ready, taken })),
+            unread: stats.largestKeys.unread,
+          }
+        : undefined,
       controls: controlsOf(stats.controls),
       oldestAtMs: stats.oldestAtMs === -1 ? null : stats.oldestAtMs,
     }

@@ -1,6 +1,6 @@
 /** Types for queue requests and queue statistics. */
 import type { PartitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
-import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
+import type { KeyBacklog, OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 
 export interface QueueSnapshot {
   readonly partitions: readonly PartitionPosition[]
@@ -17,6 +17,8 @@ export interface QueueStats {
   /** When the oldest unfinished job was enqueued, in ms since 1970; null if there is none or its time is unknown. */
   readonly oldestAtMs: number | null
   readonly waitingWorkers: number
+  /** With fair order. `unread` counts the ready jobs whose keys are not known yet. */
+  readonly largestKeys?: { readonly keys: readonly KeyBacklog[]; readonly unread: number } | undefined
   readonly partitions: readonly {
     readonly partition: number
     /** The offset of the first unfinished job. */

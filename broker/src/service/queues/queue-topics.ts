@@ -8,7 +8,12 @@ import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import { DEAD_LETTER_TOPIC_CONFIGS, isDeadLetterQueue } from './dead-letter-format.ts'
-import { QueueAdoption, type QueueAdoptionOptions, type RequestedQueueOptions } from './queue-adoption.ts'
+import {
+  orderConfigsOf,
+  QueueAdoption,
+  type QueueAdoptionOptions,
+  type RequestedQueueOptions,
+} from './queue-adoption.ts'
 
 export interface QueueTopicsOptions extends QueueAdoptionOptions {
   readonly topics: QueueAdoptionOptions['topics'] & Pick<TopicApi, 'create'>
@@ -23,6 +28,7 @@ export interface EnsuredQueue {
   readonly created: boolean
   readonly priorities: boolean
   readonly byKey: boolean
+  readonly fair: boolean
   readonly partitionCount: number
   readonly featureLevel: number
   /** Options that were not applied, and guarantees that the queue cannot give. */
@@ -34,6 +40,7 @@ const UNSPECIFIED_OPTIONS: RequestedQueueOptions = {
   partitionCount: 0,
   replicationFactor: 0,
   byKey: false,
+  fair: false,
   priorities: false,
 }
 /** Caps the segment size, because the disk space of finished jobs is freed only in whole segments. */
@@ -102,7 +109,8 @@ export class QueueTopics {
   }
 
   async #create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
-    const { queue, partitionCount, byKey, priorities } = request
+    const { queue, partitionCount, priorities } = request
+    const orderConfigs = orderConfigsOf(request)
     if (priorities && partitionCount > 0) {
       throw invalidField(
         'partition_count',
@@ -114,7 +122,7 @@ export class QueueTopics {
       await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_LETTER_TOPIC_CONFIGS)
     const configs = {
       ...(isDeadLetterQueue(queue) ? DEAD_LETTER_TOPIC_CONFIGS : this.#newQueueConfigs()),
-      ...(byKey && { 'queue.order': 'key' }),
+      ...orderConfigs,
       ...(priorities && { 'queue.priorities': 'yes' }),
     }
     const count = priorities ? PRIORITY_COUNT : partitionCount || 1
@@ -130,10 +138,12 @@ export class QueueTopics {
 
   #describe({ configs, partitions }: TopicImage, created: boolean, warnings: string[]): EnsuredQueue {
     const { topicDefaults, image } = this.#options
+    const order = configs.get('queue.order') ?? topicDefaults.get('queue.order')
     return {
       created,
       priorities: configs.get('queue.priorities') === 'yes',
-      byKey: (configs.get('queue.order') ?? topicDefaults.get('queue.order')) === 'key',
+      byKey: order === 'key',
+      fair: order === 'fair',
       partitionCount: partitions.length,
       featureLevel: image().featureLevel,
       warnings,

@@ -3,6 +3,7 @@
  * Read-only.
  */
 
+import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobState } from '../../coordinator/queues/queue-types.ts'
 import { stateOf } from './job-listing.ts'
@@ -32,6 +33,7 @@ interface Chunk extends OffsetRange, BacklogCount {
 
 /** Maximum reads per call, in addition to the first read of each partition. */
 const READS_MAX = 100
+const LARGEST_KEY_COUNT = 10
 
 /**
  * Counts the jobs that a group has yet to receive for the first time, with a bounded number of reads.
@@ -182,7 +184,12 @@ export class QueueView {
     const sum = (of: (count: PartitionCount) => number): number => counts.reduce((total, each) => total + of(each), 0)
     const times = await Promise.all(counts.map((count, partition) => this.#firstUnfinishedJobTimeMs(partition, count)))
     const knownTimes = times.filter((atMs) => atMs !== null)
+    const { dispatch } = this.#options
+    const largest = dispatch.policy.rules.perKey && dispatch.largestKeys(LARGEST_KEY_COUNT)
     return {
+      ...(largest && {
+        largestKeys: { keys: largest.keys, unread: largest.unreadCount + sum(({ newJobs }) => newJobs.count) },
+      }),
       ready: sum(({ open, newJobs }) => open.ready + newJobs.count),
       taken: sum(({ open }) => open.taken),
       delayed: sum(({ open }) => open.delayed),
@@ -215,10 +222,9 @@ export class QueueView {
 
   #countOpen(partition: number, logStartOffset: number, nowMs: number): OpenCount {
     const { dispatch } = this.#options
-    const { parked } = dispatch.ledgers[partition]!
-    const ready = parked.dueCount(nowMs)
-    const firstOffset = parked.count === 0 ? null : parked.firstOffset
-    const count: OpenCount = { ready, taken: 0, delayed: parked.count - ready, firstOffset }
+    const { surplus, parked } = dispatch.ledgers[partition]!
+    const { ready, delayed, firstOpenOffset } = partitionPosition(0, [], nowMs, surplus, parked)
+    const count: OpenCount = { ready, taken: 0, delayed, firstOffset: firstOpenOffset }
     for (const job of dispatch.ledgers[partition]!.openJobs()) {
       const { offset, isTaken } = job
       const { timestampMs, options } = dispatch.openJob({ partition, offset })!

@@ -15,6 +15,7 @@
  * redelivered.
  */
 import { setMaxListeners } from 'node:events'
+import { isDeepStrictEqual } from 'node:util'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { GroupStart } from '../../config/group-settings.ts'
@@ -55,6 +56,9 @@ import { QueueView } from './queue-view.ts'
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
 
 const DEAD_LETTER_WAIT_MS = 1000
+/** How long a description of a fair queue without workers waits for its keys to be read. */
+const KEYS_WAIT_MS = 1000
+const KEYS_WAIT_STEP_MS = 10
 
 export class Queue {
   readonly #options: QueueOptions
@@ -79,6 +83,8 @@ export class Queue {
   #isDispatchDeferred = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
   #hasBegun = false
+  /** Whether the keys of a fair queue are read before {@link begin}, for its description. */
+  #readsKeys = false
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
   #awaitsLease = false
   #pendingBegin: Promise<void> | null = null
@@ -97,7 +103,10 @@ export class Queue {
     setMaxListeners(0, signal)
     const reader = new JobReader(options, signal)
     this.#budget = new JobBudget(options.budgets)
+    const isNew = ledgers.every((ledger) => ledger.isNew)
     const dispatch = new JobDispatch({
+      ...(!isNew && { formerDeliveryMs: clock.nowMs() - (clock.monotonicMs() - active.startMs) }),
+      mayKeepSurplus: options.mayKeepSurplus,
       budget: this.#budget,
       groupId,
       ledgers,
@@ -124,7 +133,7 @@ export class Queue {
     this.#stored = { options, dispatch, nowMs, signal, close }
     const onLogStart = (partition: number, offset: number): void => this.#onLogStart(partition, offset)
     this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
-    this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
+    this.#listing = new JobListing({ dispatch, reader, epoch, nowMs, queue: topic.name, budget: this.#budget })
     this.#lease = new LeadershipLease((confirmed) => active.confirmLeadership(confirmed), clock, run)
     this.#waitContext = { dispatch, clock, run, isCaughtUp: () => this.#isCaughtUp(), isClosed }
     this.#deadLetterWriter = new DeadLetterWriter({
@@ -322,7 +331,7 @@ export class Queue {
   snapshot(): QueueSnapshot {
     const nowMs = this.#timer.nowMs()
     const partitions = this.#dispatch.ledgers.map((ledger) =>
-      partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs, ledger.parked),
+      partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs, ledger.surplus, ledger.parked),
     )
     const { waitingWorkerCount, outcomes } = this.#dispatch
     return { partitions, workerCount: this.#workers.size, waitingWorkerCount, outcomes }
@@ -335,7 +344,9 @@ export class Queue {
 
   /** By partition: about how many jobs are finished, including deleted ones. */
   finishedCounts(): readonly number[] {
-    return this.#dispatch.ledgers.map(({ nextOffset, openCount, parked }) => nextOffset - openCount - parked.count)
+    return this.#dispatch.ledgers.map(
+      ({ nextOffset, openCount, parked, surplus }) => nextOffset - openCount - parked.count - surplus.count,
+    )
   }
 
   /** The group's progress in each partition. */
@@ -346,6 +357,12 @@ export class Queue {
 
   async describe(): Promise<QueueStats> {
     await this.#growth.done
+    this.#readsKeys = this.#dispatch.policy.rules.perKey !== undefined
+    if (this.#readsKeys && !this.#hasBegun) {
+      this.#runDispatch()
+      for (let ms = 0; ms < KEYS_WAIT_MS && !this.#isCaughtUp(); ms += KEYS_WAIT_STEP_MS)
+        await abortablePause(this.#options.clock, KEYS_WAIT_STEP_MS, this.#closing.signal)
+    }
     return await this.#view.describe()
   }
 
@@ -393,6 +410,8 @@ export class Queue {
   }
 
   setControls(controls: GroupControls): void {
+    // Reading the keys has skipped jobs that the new bindings may match.
+    if (this.#readsKeys && !this.#hasBegun && this.#dispatch.policy.hasBindings) this.#reopen()
     this.#dispatch.setControls(controls)
     this.#view.invalidate()
     this.#runDispatch()
@@ -414,16 +433,21 @@ export class Queue {
     const previousRules = this.#dispatch.policy.rules
     if (
       rules.isKeyOrdered !== previousRules.isKeyOrdered ||
+      !rules.perKey !== !previousRules.perKey ||
       (rules.isKeyOrdered && rules.hasPriorities !== previousRules.hasPriorities)
     ) {
-      this.close(new StratalogError('NOT_COORDINATOR', 'the order of the queue has changed: retry the request'))
+      this.#reopen()
       return
     }
     this.#dispatch.setRules(rules)
     this.#growth.growTo(partitionCount)
-    if (rules.ttlMs === previousRules.ttlMs) return
+    if (isDeepStrictEqual(rules, previousRules)) return
     this.#view.invalidate()
     this.#runDispatch()
+  }
+
+  #reopen(): void {
+    this.close(new StratalogError('NOT_COORDINATOR', 'the settings of the queue have changed: retry the request'))
   }
 
   /** Closes the queue. Workers receive the error. */
@@ -437,7 +461,13 @@ export class Queue {
   }
 
   #runDispatch(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isDispatchDeferred || this.#growth.isPending) return
+    if (this.isClosed || this.#isDispatchDeferred || this.#growth.isPending) return
+    if (!this.#hasBegun) {
+      if (!this.#readsKeys) return
+      this.#feed.load(this.#dispatch.readKeys())
+      this.#feed.readAhead()
+      return
+    }
     this.#awaitsLease = !this.#lease.isValid()
     if (this.#awaitsLease) return
     const { dead, discarded, needingContent, unreadJobCheckId } = this.#dispatch.run(this.#timer.nowMs())

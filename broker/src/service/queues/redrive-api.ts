@@ -11,7 +11,7 @@ import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive
 
 /** The maximum, and the default, number of dead letters that one request moves. */
 const COUNT_MAX = 1000
-const DEAD_LETTER_ID = /^(0|[1-9]\d{0,8})@(0|[1-9]\d{0,14})$/
+const ID_LENGTH_MAX = 600
 
 export class RedriveApi {
   readonly #broker: QueueContext
@@ -82,8 +82,8 @@ function checkRequest({ ids, count }: RedriveRound): void {
   if (ids.length > COUNT_MAX)
     throw invalidField('ids', `ids has ${ids.length} entries; at most ${COUNT_MAX} are allowed`)
   if (ids.length > 0 && count > 0) throw invalidField('count', 'count is given together with ids; give one of them')
-  const invalid = ids.find((id) => !DEAD_LETTER_ID.test(id))
+  const invalid = ids.find((id) => id === '' || id.length > ID_LENGTH_MAX)
   if (invalid === undefined) return
-  const text = `the id ${JSON.stringify(invalid.slice(0, 64))} is not valid; it must be PARTITION@OFFSET of a dead letter, such as 0@17`
+  const text = `the id ${JSON.stringify(invalid.slice(0, 64))} is not valid; it must be the id of a dead letter, such as 0@17`
   throw invalidField('ids', text)
 }

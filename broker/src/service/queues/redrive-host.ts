@@ -43,7 +43,7 @@ const HAS_QUEUE_GROUP: PeerRequestType<{ readonly groupId: string; readonly topi
 export interface RedriveRound {
   /** The queue's name, without the `.dead` suffix. */
   readonly queue: string
-  /** `PARTITION@OFFSET` of the letters, without duplicates; empty = the oldest ones. */
+  /** Of the letters (see JobListing.find), without duplicates; empty = the oldest ones. */
   readonly ids: readonly string[]
   /** The maximum number of letters to redrive in this round. */
   readonly count: number
@@ -63,7 +63,7 @@ export interface RedriveHostOptions extends QueueContext {
 }
 
 interface DeadLetterMove {
-  /** `PARTITION@OFFSET` of the letter. */
+  /** As in the request. */
   readonly id: string
   readonly letter: JobPosition
   readonly job: MovedJob
@@ -79,7 +79,7 @@ export const REDRIVE_JOBS: PeerRequestType<RedriveRound, RedriveProgress> = {
 /** Maximum total size of the jobs in a round, unless a single job is larger. */
 const ROUND_BYTES_MAX = 1024 * 1024
 /**
- * Allowance for the headers that the broker adds to a job that its queue has already accepted: two redrive headers, the
+ * Allowance for the headers that the broker adds to a job that its queue has already accepted: three redrive headers, the
  * priority and the id.
  */
 const ADDED_HEADER_BYTES_MAX = 2048
@@ -105,9 +105,10 @@ export class RedriveHost {
     const candidates: DeadLetterMove[] = []
     let bytes = 0
     let nextId: string | null = null
-    for await (const { partition, offset, content } of lettersOf(await host.open(deadQueueName), round)) {
-      const id = formatJobPosition({ partition, offset })
-      const job = { ...toRedrivenJob(topic.name, content), jobId: redriveId(`${topicId}/${id}`) }
+    for await (const [id, { partition, offset, content }] of lettersOf(await host.open(deadQueueName), round)) {
+      const jobId = redriveId(`${topicId}/${formatJobPosition({ partition, offset })}`)
+      if (round.ids.length > 0 && candidates.some(({ job }) => job.jobId === jobId)) continue
+      const job = { ...toRedrivenJob(topic.name, content), jobId }
       // An oversized job has a round of its own.
       bytes += writer.isOversized(topic, job) ? Number.POSITIVE_INFINITY : storedBytes(job)
       if (candidates.length > 0 && bytes > ROUND_BYTES_MAX) {
@@ -134,7 +135,7 @@ export class RedriveHost {
 
   async #write(topic: TopicImage, moves: readonly DeadLetterMove[]): Promise<void> {
     const { writer } = this.#options
-    const { id, job } = moves[0]!
+    const { job } = moves[0]!
     const jobs = moves.map((move) => move.job)
     if (!writer.isOversized(topic, job)) return await writer.put(topic, jobs)
     try {
@@ -142,7 +143,7 @@ export class RedriveHost {
     } catch (error) {
       if (!isStratalogError(error, 'MESSAGE_TOO_LARGE')) throw error
       const hint = 'Raise max.message.bytes of the queue, or remove the dead letter.'
-      const text = `the dead letter ${id} cannot be redriven: ${error.message}`
+      const text = `the dead letter ${originalIdOf(moves[0]!)} cannot be redriven: ${error.message}`
       throw new StratalogError(error.code, text, { topic: topic.name, hint })
     }
   }
@@ -178,17 +179,21 @@ export class RedriveHost {
   }
 }
 
+function originalIdOf({ id, job }: AddressedLetter): string {
+  return job.headers.findLast(({ key }) => key === JOB_HEADERS.originalId)?.value?.toString() ?? id
+}
+
 /** Yields the dead letters to redrive. Without ids, it skips those that a worker of the dead-letter queue has taken. */
-async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGenerator<Delivery> {
+async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGenerator<[id: string, Delivery]> {
   for (const id of ids) {
     const status = await letters.findJob(id)
-    if (status !== null) yield status.job
+    if (status !== null) yield [id, status.job]
   }
   if (ids.length > 0) return
   let after: JobPosition | null = null
   do {
     const page = await letters.listJobs({ state: null, count, after })
-    for (const { state, job } of page.jobs) if (state !== 'taken') yield job
+    for (const { state, job } of page.jobs) if (state !== 'taken') yield [formatJobPosition(job), job]
     after = page.next
   } while (after !== null)
 }
@@ -208,14 +213,14 @@ async function takeWhileGroupExists<Letter extends AddressedLetter>(
   // The default group, which is named after the queue, always counts as existing. Jobs are kept for that group even
   // before it has started.
   const existing = new Set([name])
-  for (const [index, { id, job }] of letters.entries()) {
-    const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
+  for (const [index, letter] of letters.entries()) {
+    const groupId = letter.job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
     if (existing.has(groupId)) continue
     const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId })
     if (exists) existing.add(groupId)
     else if (index > 0) return letters.slice(0, index)
     else {
-      const text = `the dead letter ${id} cannot be redriven: its group ${groupId} no longer works on ${name}`
+      const text = `the dead letter ${originalIdOf(letter)} cannot be redriven: its group ${groupId} no longer works on ${name}`
       const hint = 'Start a worker of that group, or remove the dead letter.'
       throw new StratalogError('GROUP_ID_NOT_FOUND', text, { topic: name, hint })
     }

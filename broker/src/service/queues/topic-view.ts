@@ -20,6 +20,8 @@ export interface TopicView {
   nameOf(topicId: string): string | null
   /** Whether every coordinator accepts the jobs of a deleted topic. */
   canParkJobs(): boolean
+  /** Whether every coordinator reads a dispatch that carries its jobs. */
+  canCarryJobs(): boolean
   /** Whether the topic is deleted, but can be undeleted. */
   isRetained(topicId: string): boolean
   /** The topic must be known. */
@@ -36,6 +38,7 @@ export function topicViewOf({ image, lookup, controller, topicDefaults }: Servic
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
     nameOf: (topicId) => image().topicsById.get(topicId)?.name ?? null,
     canParkJobs: () => allows(image(), 'parked-jobs'),
+    canCarryJobs: () => allows(image(), 'carried-jobs'),
     isRetained: (topicId) => image().retainedTopics.has(topicId),
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
     tryCatchUp: () => lookup.catchUp(),

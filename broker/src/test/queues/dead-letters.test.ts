@@ -97,7 +97,13 @@ test('a dead letter records the error, and repeated redrives keep the job unchan
   assert.equal(headerCounts[2], headerCounts[1])
   cluster.passTime(2 * 3_600_000)
   const { headers } = await take('mails')
-  const expected = [JOB_HEADERS.ttlMs, JOB_HEADERS.putId, JOB_HEADERS.redriven, JOB_HEADERS.onlyGroup]
+  const expected = [
+    JOB_HEADERS.ttlMs,
+    JOB_HEADERS.putId,
+    JOB_HEADERS.redriven,
+    JOB_HEADERS.originalId,
+    JOB_HEADERS.onlyGroup,
+  ]
   assert.deepEqual(
     headers!.map(({ key }) => key),
     expected,
@@ -179,7 +185,7 @@ test(
       (await peek('many')).map(({ value }) => Number(text(value))),
       [9, ...rest],
     )
-    await assert.rejects(redrive('many', { ids: ['first'] }), /PARTITION@OFFSET/)
+    assert.equal(await redrive('many', { ids: ['unknown'] }), 0)
     await assert.rejects(redrive('many', { count: 1001 }), /count is 1001/)
     await assert.rejects(http('POST', '/queues/many/redrive', { ids: [] }), /ids is empty/)
   },

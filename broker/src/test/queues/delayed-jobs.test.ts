@@ -61,11 +61,13 @@ test(
     await anyBroker().call(QueuesService.cancelJob, { queue: 'ordered', id: 'probe' })
     const atMs = probe[0]!.job!.atMs!
     const jobs = Array.from({ length: 12 }, (_, n) => job(String(n), { atMs, id: n % 2 === 0 ? `id ${99 - n}` : '' }))
-    for (let first = 0; first < jobs.length; first += 3) await delay('ordered', jobs.slice(first, first + 3))
+    const ids: string[] = []
+    for (let first = 0; first < jobs.length; first += 3)
+      ids.push(...(await delay('ordered', jobs.slice(first, first + 3))).ids)
     const exported = await anyBroker().call(BackupService.exportDelayedJobs, { queue: 'ordered' })
     await anyBroker().call(BackupService.importDelayedJobs, { queue: 'copy', importId: 'i', jobs: exported.jobs })
     cluster.passTime(HOUR_MS)
-    const expected = jobs.map(({ value, id }) => `${text(value)} ${id}`.trim())
+    const expected = jobs.map(({ value, id }, index) => `${text(value)} ${id || ids[index]}`)
     assert.deepEqual([await enqueued('ordered', 12), await enqueued('copy', 12)], [expected, expected])
   },
 )
@@ -89,7 +91,7 @@ test('a repeated request stores nothing and returns the same ids, also after its
   const responses = await Promise.all(clients.map(() => delay('repeated', jobs, 'request 1')))
   responses.push(await delay('repeated', jobs, 'request 1'))
   assert.equal(new Set(responses.map(({ ids }) => ids.join())).size, 1)
-  assert.deepEqual(await enqueued('repeated', 2), ['due', 'due named'])
+  assert.deepEqual(await enqueued('repeated', 2), [`due ${responses[0]!.ids[0]}`, 'due named'])
   assert.equal((await list('repeated')).jobs.length, 1)
 })
 

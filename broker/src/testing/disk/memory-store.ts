@@ -128,6 +128,8 @@ export class MemoryStore implements PersistentStore {
     if (isJournaled) this.#makeDurable(serial)
   }
 
+  async compact(): Promise<void> {}
+
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
     this.#assertOpen()
     if (this.shouldFail('read')) throw failure('this store cannot be read')

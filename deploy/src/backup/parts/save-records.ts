@@ -32,7 +32,7 @@ import {
   TrailRecorder,
   wholeSplit,
 } from '@stratalog/consumer/output'
-import { mapConcurrently } from '@stratalog/proto'
+import { DEAD_SUFFIX, mapConcurrently } from '@stratalog/proto'
 import type { BackupReader } from '../backup-reader.ts'
 import {
   type BackupPass,
@@ -183,7 +183,10 @@ async function copyPartition(
   const { topic, partition, end } = task
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
-  const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete'
+  // Removed dead letters are deleted without that setting.
+  const hasLetters =
+    topic.name.endsWith(DEAD_SUFFIX) && pass.groups?.get(topic.name)?.queues.some((each) => each.topicId === topicId)
+  const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete' || hasLetters === true
   const lose = (cause: keyof typeof LOSSES, startOffset: number, endOffset: number): void => {
     const { code, text, hint } = LOSSES[cause]
     const message = `offsets ${startOffset} to ${endOffset - 1} of ${name} ${text}`

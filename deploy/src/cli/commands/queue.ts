@@ -24,7 +24,7 @@ if its key and all given headers do. In a key pattern, words are separated by do
 
 Waiting jobs that no longer match are skipped permanently. If the group has waiting jobs, such a change needs confirmation.
 `
-const JOB_ID_HELP = 'PARTITION@OFFSET, or the id with which it was put'
+const JOB_ID_HELP = 'the id that put returned, or that a listing shows'
 const PRINTING_COMMANDS = ['take', 'peek', 'jobs', 'schedules', 'get']
 const COUNT_MAX = 1_000_000
 const UINT32_MAX = 2 ** 32 - 1

@@ -153,9 +153,12 @@ class PutReport {
     this.#hasIds = true
   }
 
-  end(count: number): void {
+  end(count: number, isDuplicate = false): void {
     const queue = this.#queue
-    if (this.#hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
+    if (isDuplicate) {
+      const text = `put no job into ${queue}: it was dropped, because a job with its id was put recently`
+      printDone(text, { queue, count: 0, duplicate: true }, this.#format)
+    } else if (this.#hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
     else printDone(`put ${pluralize(count, 'job')} into ${queue}`, { queue, count }, this.#format)
   }
 }
@@ -166,6 +169,8 @@ class JobSender {
   acknowledgedCount = 0
   /** The input line of the last acknowledged job; null if there is none. */
   acknowledgedPosition: InputPosition | null = null
+  /** Whether the job with `--id` was dropped. */
+  isDuplicate = false
   readonly #queue: Queue<Buffer>
   readonly #options: PutOptions
   readonly #onIds: (ids: readonly string[]) => void
@@ -179,7 +184,7 @@ class JobSender {
 
   /** Puts the jobs into the queue. Rejects with the error of the first job that failed. */
   async send(jobs: readonly InputJob[]): Promise<void> {
-    const { delayMs, everyMs, cron } = this.#options
+    const { delayMs, everyMs, cron, id } = this.#options
     const runs = runsOf(jobs)
     if (delayMs !== undefined || everyMs !== undefined || cron !== undefined) {
       // Delayed jobs are sent one request at a time, because concurrent requests could be reordered.
@@ -188,6 +193,10 @@ class JobSender {
         this.#acknowledge(run)
       }
       return
+    }
+    if (id !== undefined && jobs.length > 0) {
+      this.isDuplicate = !(await this.#queue.putIfAbsent(jobs[0]!.value, { ...this.#optionsOf(jobs[0]!), id }))
+      return this.#acknowledge(jobs)
     }
     // The queue's producer keeps the order of concurrent calls.
     const results = await Promise.allSettled(runs.map((run) => this.#put(run)))
@@ -198,15 +207,18 @@ class JobSender {
   }
 
   #put(run: readonly InputJob[]): Promise<string[]> {
-    const { key, headers } = run[0]!
     return this.#queue.putMany(
       run.map(({ value }) => value),
-      {
-        ...this.#options,
-        ...(key === null ? {} : { key }),
-        headers: Object.fromEntries(headers.map((header) => [header.key, header.value!])),
-      },
+      this.#optionsOf(run[0]!),
     )
+  }
+
+  #optionsOf({ key, headers }: InputJob): PutOptions {
+    return {
+      ...this.#options,
+      ...(key === null ? {} : { key }),
+      headers: Object.fromEntries(headers.map((header) => [header.key, header.value!])),
+    }
   }
 
   #fail(run: readonly InputJob[], error: unknown): never {
@@ -272,7 +284,7 @@ export async function putJobs(name: string, values: readonly string[], options: 
       const cause = signal.aborted ? interruptedError('stopped', '') : error
       throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
     }
-    report.end(sender.acknowledgedCount)
+    report.end(sender.acknowledgedCount, sender.isDuplicate)
   })
 }
 

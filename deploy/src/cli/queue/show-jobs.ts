@@ -6,6 +6,7 @@ import {
   type PeekedJob,
   type Queue,
   type QueueGroupSummary,
+  type QueueStats,
   type QueueSummary,
 } from '@stratalog/consumer'
 import { CommandError } from '../../diagnostics/command-error.ts'
@@ -49,6 +50,15 @@ const COLUMNS = [
   rightColumn<Row>('DEAD', ({ queue }) => queue.dead ?? NONE),
   rightColumn<Row>('OLDEST', ({ group }) => ageText(group?.oldestAt ?? null)),
   rightColumn<Row>('IDLE WORKERS', ({ group }) => group?.waitingWorkers ?? NONE),
+]
+
+type LargestKeys = NonNullable<QueueStats['largestKeys']>
+type KeyRow = LargestKeys['keys'][number]
+
+const KEY_COLUMNS = [
+  leftColumn<KeyRow>('LARGEST KEYS', ({ key }) => key ?? NONE),
+  rightColumn<KeyRow>('READY', ({ ready }) => ready),
+  rightColumn<KeyRow>('TAKEN', ({ taken }) => taken),
 ]
 
 interface ListOptions extends JobPrintOptions {
@@ -168,8 +178,13 @@ export async function showStats(name: string, options: QueueOptions): Promise<vo
       ['oldest', stats.oldestAt === null ? NONE : `${ageText(stats.oldestAt)} ago`],
       ['idle workers', String(stats.waitingWorkers)],
       ...controlsAsRows(controls),
-    ])
+    ]) + (stats.largestKeys === undefined ? '' : renderKeys(stats.largestKeys))
   printDocument({ queue: name, ...stats, controls: controlsAsJson(controls) }, render, options.output)
+}
+
+function renderKeys({ keys, unread }: LargestKeys): string {
+  const table = keys.length === 0 ? '' : `\n${renderTable(KEY_COLUMNS, keys)}`
+  return unread === 0 ? table : `${table}\nready jobs whose keys are not read yet: ${unread}\n`
 }
 
 function ageText(atMs: number | null): string {

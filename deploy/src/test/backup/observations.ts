@@ -106,7 +106,8 @@ async function describeTopic(
   for (const { error } of offsetResults) assert.equal(error, null)
   // A queue's offset ranges are omitted, because the two clusters delete finished jobs at different times.
   // The other observations show the jobs with their offsets.
-  if (isQueue(name) || name === ROUTED.queue) return { replicationFactor, configs, partitionCount: partitions.length }
+  if (isQueue(name) || isDeadLetterTopic(name) || name === ROUTED.queue)
+    return { replicationFactor, configs, partitionCount: partitions.length }
   // The offsets of an emptied partition may differ, because deleting all records also writes a control batch.
   const ranges = offsetResults.map(({ logStartOffset: start, visibleEnd: end }) =>
     start === end && end > 0 ? 'emptied' : [start, end],

@@ -17,6 +17,8 @@ const PROGRAMS: Readonly<Record<string, { readonly output: string; readonly runs
   'exactly-once.ts': { output: 'invoiced order-1', runsUntilStopped: true },
   'offsets-in-database.ts': { output: 'ann has 900 cents', runsUntilStopped: true },
   'produce-consume.ts': { output: 'read hello, Edsger', runsUntilStopped: false },
+  'queue-children.ts': { output: 'bound a book of 3 pages', runsUntilStopped: false },
+  'queue-debounce.ts': { output: 'indexed revision 5; 0 more jobs', runsUntilStopped: false },
   'queue-worker.ts': { output: 'sent to sales@example.org on attempt 2', runsUntilStopped: true },
 }
 

@@ -70,7 +70,8 @@ export class QueueModel {
   entries: Entry[] = []
   deadLetters: DeadLetter[] = []
   #day = 0
-  readonly #recentIds = new Set<string>()
+  /** The job that was last enqueued today with each id, unless it has failed or was removed. */
+  readonly #recentIds = new Map<string, JobSpec>()
 
   constructor(config: QueueConfig) {
     this.config = config
@@ -83,7 +84,7 @@ export class QueueModel {
   put(spec: JobSpec): void {
     if (spec.putId !== null) {
       if (this.#recentIds.has(spec.putId)) return
-      this.#recentIds.add(spec.putId)
+      this.#recentIds.set(spec.putId, spec)
     }
     this.#enqueue(spec)
   }
@@ -151,8 +152,19 @@ export class QueueModel {
     this.entries = this.entries.filter((each) => each !== entry)
   }
 
-  fail(entry: Entry, message: string | null): void {
+  remove(entry: Entry): void {
     this.finish(entry)
+    const { putId } = entry.spec
+    if (putId !== null && this.#recentIds.get(putId) === entry.spec) this.#recentIds.delete(putId)
+  }
+
+  purge(group: string): void {
+    this.entries = this.entries.filter((entry) => entry.group !== group)
+    this.#recentIds.clear()
+  }
+
+  fail(entry: Entry, message: string | null): void {
+    this.remove(entry)
     this.deadLetters.push({ spec: entry.spec, group: entry.group, message })
   }
 
@@ -193,7 +205,7 @@ export class QueueModel {
   }
 
   #enqueueDue(spec: JobSpec): void {
-    if (spec.putId !== null) this.#recentIds.add(spec.putId)
+    if (spec.putId !== null) this.#recentIds.set(spec.putId, spec)
     this.#enqueue(spec)
   }
 
@@ -208,9 +220,6 @@ export class QueueModel {
   }
 
   #expire(): void {
-    for (const entry of this.entries.filter((each) => !each.isTaken && this.isExpired(each))) {
-      this.finish(entry)
-      this.deadLetters.push({ spec: entry.spec, group: entry.group, message: null })
-    }
+    for (const entry of this.entries.filter((each) => !each.isTaken && this.isExpired(each))) this.fail(entry, null)
   }
 }

@@ -11,7 +11,12 @@ const JOB_PLAN = 'service/queues/delayed-job-plan.ts'
 
 const MUTANTS: readonly MutantDefinition<object>[] = [
   mutant('keeps-the-retention-of-an-existing-topic', ADOPTION, 'await this.#keepUnfinishedJobs(context, topic),', ''),
-  mutant('ignores-the-order-of-a-later-client', ADOPTION, 'if (wanted.byKey) await', 'if (false) await'),
+  mutant(
+    'ignores-the-order-of-a-later-client',
+    ADOPTION,
+    'await this.#applyOrder(context, topic, orderConfigsOf(wanted))',
+    '',
+  ),
   mutant(
     'orders-a-key-within-one-partition',
     'coordinator/queues/keyed-jobs.ts',

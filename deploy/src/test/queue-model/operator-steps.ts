@@ -61,7 +61,7 @@ export async function removeJob(history: History): Promise<void> {
   assert.equal((await queue.getJob(id))?.value, value)
   assert.equal(await queue.removeJob(id), true)
   assert.equal(await queue.getJob(id), null)
-  history.model.finish(history.model.entriesOf(group).find(({ spec }) => spec.value === value)!)
+  history.model.remove(history.model.entriesOf(group).find(({ spec }) => spec.value === value)!)
 }
 
 export async function purge(history: History): Promise<void> {
@@ -69,7 +69,7 @@ export async function purge(history: History): Promise<void> {
   if (history.heldJobs.some(({ entry }) => entry.group === group)) return
   history.log.push(`purge ${group}`)
   await history.queue(group).purge()
-  for (const entry of history.model.entriesOf(group)) history.model.finish(entry)
+  history.model.purge(group)
 }
 
 export async function addPartitions(history: History): Promise<void> {

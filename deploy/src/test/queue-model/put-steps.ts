@@ -42,7 +42,7 @@ export async function putDelayed(history: History): Promise<void> {
     specs.map(({ value }) => value),
     options,
   )
-  for (const [index, spec] of specs.entries()) history.model.delay(ids[index]!, spec, days)
+  for (const [index, spec] of specs.entries()) history.model.delay(ids[index]!, { ...spec, putId: ids[index]! }, days)
 }
 
 /**

@@ -13,7 +13,7 @@ import type { Recipe } from '../install.ts'
 import { findInstallation, npmInstallCommand, readServerVersion } from '../installed.ts'
 import type { ServerGroup } from '../server-group.ts'
 
-const PACKAGES = { ioredis: '6.2.0' }
+const PACKAGES = { bullmq: '6.9.10', ioredis: '6.2.0' }
 const SERVER = 'redis-server'
 
 /** Installs Redis and its clients, and stops the service that the package starts. Needs Debian or similar, and root. */

@@ -5,6 +5,7 @@
  * - Job contents are evicted from memory and read again, and jobs that await a distant retry are parked.
  * - Jobs are purged, deleted by retention or removed, or they expire.
  * - The group's controls (pause, rate limit and job filters) change.
+ * - Keys have so few jobs open or in memory that the rest are read from the log.
  * - Jobs with the same key are spread over all partitions. In a queue that is ordered by key, partition reads lag.
  *
  * Most invariants are in the sim-*.ts files. This file checks these:
@@ -20,7 +21,7 @@ import type { GroupShard } from '../../consumer-groups/group-shard.ts'
 import type { Marker } from '../../transactions/transaction-types.ts'
 import { JobDispatch } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
-import type { Delivery, DispatchEffects, JobContent, JobPosition, Outcome } from '../queue-types.ts'
+import type { Delivery, DispatchEffects, JobContent, JobPosition, Outcome, QueueRules } from '../queue-types.ts'
 import { type Claim, Worker } from '../waiting-workers.ts'
 import { GROUP_ID, SimControls } from './sim-controls.ts'
 import { SimCrashes } from './sim-crashes.ts'
@@ -28,6 +29,7 @@ import { SimFairness } from './sim-fairness.ts'
 import { type Coordinator, nameOf, type SimJob, SimJobs } from './sim-jobs.ts'
 import { SimStateLog } from './sim-state-log.ts'
 import { SimTransactions, type TransactionsQueue } from './sim-transactions.ts'
+import { SimTurns } from './sim-turns.ts'
 
 const PARTITIONS = 3
 const TOPIC_ID = 'a'.repeat(32)
@@ -52,7 +54,10 @@ interface SimWorker {
 
 export class QueueSimulation implements TransactionsQueue {
   readonly #random: Random
-  readonly #rules: typeof RULES & { readonly isKeyOrdered: boolean; readonly hasPriorities: boolean }
+  readonly #rules: QueueRules
+  /** Null unless the queue has fair order. */
+  readonly #turns: SimTurns | null
+  readonly #windowCount: number | undefined
   readonly #jobs: SimJobs
   readonly #fairness: SimFairness
   readonly #controls = new SimControls()
@@ -89,8 +94,13 @@ export class QueueSimulation implements TransactionsQueue {
 
   constructor(seed: number) {
     this.#random = new Random(seed)
-    this.#rules = { ...RULES, isKeyOrdered: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
     this.#persistsDeliveryState = seed % 7 < 2
+    // A delivery that is saved before it is sent arrives later than the rate limit has counted it.
+    const rateLimit = seed % 13 < 7 && !this.#persistsDeliveryState ? { max: 2, periodMs: 600 } : null
+    const concurrency = [1, 2, Number.POSITIVE_INFINITY][(seed % 17) % 3]!
+    const perKey = seed % 2 === 1 && seed % 11 < 5 ? { concurrency, rateLimit } : undefined
+    this.#rules = { ...RULES, isKeyOrdered: seed % 2 === 0, hasPriorities: seed % 3 === 0, perKey }
+    this.#windowCount = [1, 2, undefined][(seed % 19) % 3]
     this.#changesControls = seed % 7 > 4
     this.#parksJobs = seed % 4 === 1
     this.#jobs = new SimJobs(PARTITIONS, {
@@ -100,6 +110,7 @@ export class QueueSimulation implements TransactionsQueue {
       accepts: (content) => this.#controls.accepts(content),
     })
     this.#fairness = new SimFairness(this.#jobs, PARTITIONS)
+    this.#turns = perKey === undefined ? null : new SimTurns(this.#jobs, perKey)
     this.#transactions = new SimTransactions(this.#random, this)
     this.#coordinator = this.#newCoordinator()
     for (let i = 0; i < 4; i++) this.#addWorker(i > 0, seed % 5 === 0 && i > 1)
@@ -342,6 +353,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#unreadJobCheck = null
     this.#controls.failOver()
     this.#crashes.failOver()
+    this.#turns?.failOver(this.#nowMs)
     this.#epoch++
     const former = this.#coordinator
     this.#coordinator = this.#newCoordinator()
@@ -375,6 +387,8 @@ export class QueueSimulation implements TransactionsQueue {
       mayExpireInBackground: () => true,
       persistsDeliveryState: this.#persistsDeliveryState,
       parkingCount: this.#parksJobs ? 1 : undefined,
+      windowCount: this.#windowCount,
+      ...(this.#turns && { formerDeliveryMs: this.#turns.failoverMs }),
     })
     dispatch.setControls(this.#controls.current)
     return { ledgers, dispatch }
@@ -412,6 +426,7 @@ export class QueueSimulation implements TransactionsQueue {
     job.isPrefetched = kind === 'prefetched'
     this.#transactions.checkDelivery(job)
     this.#controls.checkDelivery(delivery, this.#nowMs)
+    this.#turns?.onDelivered(job, this.#nowMs)
     this.#crashes.onDelivered(job, kind === 'single' ? null : worker.worker, this.#coordinator)
     this.#heldDeliveries.push({ worker, delivery })
     // A delivery that is saved before it is sent may arrive after another exclusive worker has become active.
@@ -439,13 +454,19 @@ export class QueueSimulation implements TransactionsQueue {
     const isRead = (job: SimJob): boolean => {
       const isLoaded = this.#jobs.inPartition(job.partition).indexOf(job) < this.#loadedCounts[job.partition]!
       // A job that was parked at a failover is not read until it is due.
-      if (dispatch.ledgers[job.partition]!.parked.find(job.offset) !== undefined) return false
+      const { parked, surplus } = dispatch.ledgers[job.partition]!
+      if (parked.find(job.offset) !== undefined || surplus.has(job.offset)) return false
       return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHold(job)
     }
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
     this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHold(job))
     // In a by-key queue, jobs may wait for other jobs of their partition, so priorities are not checked.
-    if (this.#rules.hasPriorities && !this.#rules.isKeyOrdered && !this.#persistsDeliveryState) {
+    if (
+      this.#rules.hasPriorities &&
+      !this.#rules.isKeyOrdered &&
+      this.#turns === null &&
+      !this.#persistsDeliveryState
+    ) {
       this.#fairness.checkPriorities(this.#coordinator, this.#nowMs)
     }
     if (!this.#log.isSaving && (dispatch.hasChanges || this.#log.isNextSaveAwaited)) {
@@ -457,7 +478,10 @@ export class QueueSimulation implements TransactionsQueue {
     }
     const isAllRead = this.#loadedCounts.every((count, partition) => count === this.#jobs.inPartition(partition).length)
     if (mustServeWorkers && isAllRead && this.#pendingContentReads.length === 0 && !dispatch.awaitsRead) {
-      this.#jobs.checkNothingReady(this.#coordinator, this.#awaitedPartitions(), this.#nowMs)
+      const isLimited = this.#turns && ((job: SimJob) => this.#turns!.isLimited(job, this.#nowMs))
+      // With such deliveries, the simulation does not know which jobs count against their keys.
+      if (isLimited !== null && this.#persistsDeliveryState) return
+      this.#jobs.checkNothingReady(this.#coordinator, this.#awaitedPartitions(), this.#nowMs, isLimited)
     }
   }
 
@@ -476,6 +500,7 @@ export class QueueSimulation implements TransactionsQueue {
     const { dead, needingContent, unreadJobCheckId } = coordinator.dispatch.run(this.#nowMs)
     this.#isDispatching = false
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
+    this.#turns?.checkTurns(coordinator, this.#nowMs, !hasSuspects && !this.#persistsDeliveryState)
     if (!hasJobsToSkip && !hasSuspects && !this.#persistsDeliveryState) {
       this.#fairness.checkWorkers(this.#workers.filter(({ isExclusive }) => !isExclusive).map(({ worker }) => worker))
     }

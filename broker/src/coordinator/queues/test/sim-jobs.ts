@@ -260,14 +260,26 @@ export class SimJobs {
     )
   }
 
-  /** Checks that no job is deliverable in the partitions for which a worker is waiting. */
-  checkNothingReady(coordinator: Coordinator, awaited: ReadonlySet<number>, nowMs: number): void {
+  /**
+   * Checks that no job is deliverable in the partitions for which a worker is waiting.
+   * @param isLimited null unless the queue has fair order.
+   */
+  checkNothingReady(
+    coordinator: Coordinator,
+    awaited: ReadonlySet<number>,
+    nowMs: number,
+    isLimited: ((job: SimJob) => boolean) | null,
+  ): void {
     const { ledgers } = coordinator
     const held = this.blockedPartitions(coordinator, nowMs)
     for (const job of this.#open) {
-      if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition)) continue
+      if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition) || isLimited?.(job)) continue
       const ledgerJob = ledgers[job.partition]!.peek(job.offset)
-      invariant(ledgerJob !== null, () => `a worker is waiting, but the new job ${nameOf(job)} is not delivered`)
+      const awaitsTurn = isLimited !== null && ledgers[job.partition]!.surplus.has(job.offset)
+      invariant(
+        ledgerJob !== null && !awaitsTurn,
+        () => `a worker is waiting, but the new job ${nameOf(job)} is not delivered`,
+      )
       const isReady =
         !ledgerJob.isTaken && ledgerJob.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
       invariant(!isReady, () => `a worker is waiting, but the due job ${nameOf(job)} is not delivered`)

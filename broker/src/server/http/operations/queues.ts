@@ -3,7 +3,7 @@
  * lock.
  */
 
-import { bytesAsJson, JOB_HEADERS, StratalogError } from '@stratalog/proto'
+import { bytesAsJson, DEAD_SUFFIX, deadLetterRef, JOB_HEADERS, jobIdOf, StratalogError } from '@stratalog/proto'
 import type {
   Binding,
   ControlsOperations,
@@ -14,6 +14,7 @@ import type {
   JobEntry,
   JobFailure,
   JobsOperations,
+  LargestKeys,
   QueueControls,
   QueueControlsChange,
   QueueGroupSummary,
@@ -28,7 +29,9 @@ import type { JobStatus } from '../../../service/queues/job-messages.ts'
 import type { ListedGroup, ListedQueue } from '../../../service/queues/queue-list.ts'
 import type { Delivery } from '../../../service/queues/queue-messages.ts'
 import { type JobResult, jobErrorOf, progressOutcome } from '../../../service/queues/queue-messages.ts'
+import type { QueueStats } from '../../../service/queues/queue-stats.ts'
 import { whileAuthorized } from '../../../service/request-context.ts'
+import { isFromBrowser } from '../browser-guard.ts'
 import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
@@ -38,6 +41,7 @@ import { recordAsJson } from './records/record-json.ts'
 /** Indexed by priority level. */
 const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
+type Services = HandlerOptions['services']
 type Outcome = JobResult['outcome']
 
 interface JobPath {
@@ -58,7 +62,8 @@ export function queueHandlers(options: HandlerOptions): Handlers<Operations> {
   }
 }
 
-function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> {
+function workHandlers(options: HandlerOptions): Handlers<QueuesOperations> {
+  const { services } = options
   const { queues } = services
   const submitOutcome = async (
     call: HttpCall,
@@ -71,7 +76,8 @@ function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> 
   return {
     describeQueue: async (call, { queue, group = '' }) => {
       const state = await queues.describe(call, queue, group)
-      const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = state
+      const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers, largestKeys } = state
+      const showsKeys = options.settings['console.records'] || !isFromBrowser(call.request)
       return {
         queue,
         group: group === '' ? queue : group,
@@ -83,6 +89,7 @@ function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> 
         oldestAtMs,
         waitingWorkerCount: waitingWorkers,
         controls: controlsAsJson(state.controls),
+        ...(largestKeys && showsKeys && { largestKeys: largestKeysAsJson(largestKeys) }),
       }
     },
     putJob: (call, parameters) => putJob(services, call, parameters),
@@ -90,10 +97,14 @@ function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> 
     cancelJob: async (call, { queue, job }) => ({ cancelled: await queues.cancel(call, queue, job) }),
     takeJobs: async (call, { queue, group = '', count, waitMs, lockMs }) => {
       const { deliveries, warnings } = await queues.take(call, { queue, group, lockMs }, count, waitMs)
-      return { jobs: deliveries.map(jobAsJson), ...(warnings.length > 0 && { warnings }) }
+      return {
+        jobs: deliveries.map((job) => jobAsJson(services, queue, job)),
+        ...(warnings.length > 0 && { warnings }),
+      }
     },
     peekJobs: async (call, { queue, group = '', count }) => {
-      return { jobs: (await whileAuthorized(call, queues.peek(call, queue, group, count))).map(jobAsJson) }
+      const jobs = await whileAuthorized(call, queues.peek(call, queue, group, count))
+      return { jobs: jobs.map((job) => jobAsJson(services, queue, job)) }
     },
     purgeQueue: (call, { queue, group = '' }) => queues.purge(call, queue, group),
     endJob: (call, path) => submitOutcome(call, path, { kind: 'done' }),
@@ -111,6 +122,13 @@ function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> 
       return await submitOutcome(call, path, progressOutcome(await whileAuthorized(call, call.readText())))
     },
     extendJob: (call, path) => submitOutcome(call, path, { kind: 'extend' }),
+  }
+}
+
+function largestKeysAsJson({ keys, unread }: NonNullable<QueueStats['largestKeys']>): LargestKeys {
+  return {
+    keys: keys.map(({ key, ready, taken }) => ({ ...bytesAsJson('key', key), readyCount: ready, takenCount: taken })),
+    unreadCount: unread,
   }
 }
 
@@ -196,25 +214,36 @@ function groupAsJson({ groupId, isPaused, counts, waitingWorkerCount }: ListedGr
 }
 
 /** HTTP handlers that list, get and remove the unfinished jobs of a queue. */
-function jobHandlers({ services: { jobs } }: HandlerOptions): Handlers<JobsOperations> {
+function jobHandlers({ services }: HandlerOptions): Handlers<JobsOperations> {
+  const { jobs } = services
   return {
     listJobs: async (call, { queue, group = '', state = null, count, pageToken }) => {
       const page = await jobs.list(call, { queue, group, state, count, pageToken })
-      return { jobs: page.jobs.map(entryOf), nextPageToken: page.nextPageToken }
+      return { jobs: page.jobs.map((job) => entryOf(services, queue, job)), nextPageToken: page.nextPageToken }
     },
     getJob: async (call, { queue, group = '', id }) => {
-      const { job, delayed } = await jobs.get(call, { queue, group, id })
-      if (job !== null) return { job: entryOf(job) }
+      const { job, delayed } = await jobs.get(call, { queue, group, id: refOf(services, queue, id) })
+      if (job !== null) return { job: entryOf(services, queue, job) }
       if (delayed !== null) return { delayed: delayedJobAsJson(delayed) }
       const hint = 'The job is finished, or has never existed. Dead letters are in the queue with the suffix `.dead`.'
       throw new StratalogError('RESOURCE_NOT_FOUND', `queue ${queue} has no unfinished job ${id}`, { hint })
     },
-    removeJob: async (call, { queue, group = '', id }) => ({ removed: await jobs.remove(call, { queue, group, id }) }),
+    removeJob: async (call, { queue, group = '', id }) => ({
+      removed: await jobs.remove(call, { queue, group, id: refOf(services, queue, id) }),
+    }),
   }
 }
 
-function entryOf({ job, state, retryAtMs, progress, lastError }: JobStatus): JobEntry {
-  const { job: _token, ...fields } = jobAsJson(job)
+function refOf({ jobs }: Services, queue: string, id: string): string {
+  return jobs.keepsIds && queue.endsWith(DEAD_SUFFIX) ? deadLetterRef(id) : id
+}
+
+function entryOf(
+  services: Services,
+  queue: string,
+  { job, state, retryAtMs, progress, lastError }: JobStatus,
+): JobEntry {
+  const { job: _token, ...fields } = jobAsJson(services, queue, job)
   return {
     ...fields,
     state,
@@ -236,7 +265,8 @@ function delayedJobHandlers({ services }: HandlerOptions): Handlers<DelayedOpera
     redriveJobs: async (call, { queue }, { ids, count = 0 }) => {
       if (ids?.length === 0)
         throw invalidField('ids', 'ids is empty: list the ids of dead letters, or omit it to select the oldest ones')
-      return { redrivenCount: await services.redrives.redrive(call, { queue, ids: ids ?? [], count }) }
+      const refs = (ids ?? []).map((id) => refOf(services, queue + DEAD_SUFFIX, id))
+      return { redrivenCount: await services.redrives.redrive(call, { queue, ids: refs, count }) }
     },
   }
 }
@@ -257,16 +287,18 @@ function delayedJobAsJson(job: DelayedJobStatus): DelayedJob {
 }
 
 /** Converts a delivered queue job to the JSON form of the HTTP API. */
-function jobAsJson(delivery: Delivery): Job {
+function jobAsJson({ jobs }: Services, queue: string, delivery: Delivery): Job {
   const { partition, offset, attempt, epoch, content, lockedUntilMs, countedAttempts } = delivery
   const { timestampMs, key, value, headers } = content
   const record = recordAsJson(partition, { offset, timestamp: timestampMs, key, value, headers: [...headers] })
   const { partition: _, offset: __, timestamp, ...fields } = record
+  const position = `${partition}@${offset}`
   const putId = headers.findLast((header) => header.key === JOB_HEADERS.putId)?.value ?? null
   return {
     // `job` identifies this delivery, whereas `id` identifies the job across all its deliveries.
     job: `${partition}-${offset}-${attempt}-${epoch}`,
-    id: `${partition}@${offset}`,
+    id: jobs.keepsIds ? jobIdOf(queue, position, headers) : position,
+    position,
     ...(putId !== null && { putId: putId.toString() }),
     attempt: countedAttempts,
     putAtMs: timestamp,

@@ -38,7 +38,7 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
   const actions = mayDoOnTopic(target.topic, 'read') && (
     <JobButton text="Remove" id={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
   )
-  const downloadUrl = downloadUrlOf(target.queue, id)
+  const downloadUrl = downloadUrlOf(target.queue, job.position)
   return (
     <JobItem id={id} job={job} summary={summary} actions={actions} error={job.lastError} downloadUrl={downloadUrl} />
   )
@@ -88,9 +88,6 @@ export function DeadLetter({
       <span>
         failed <Age atMs={putAtMs} /> ago
       </span>
-      {deadLetterHeader('offset') !== '' && (
-        <span>was {printableText(`${deadLetterHeader('partition')}@${deadLetterHeader('offset')}`)}</span>
-      )}
       {deadLetterHeader('attempts') !== '' && <span>{counted(Number(deadLetterHeader('attempts')), 'attempt')}</span>}
       {deadLetterHeader('group') !== '' && <span>group {printableText(deadLetterHeader('group'))}</span>}
     </>
@@ -109,7 +106,7 @@ export function DeadLetter({
       actions={actions}
       error={[deadLetterHeader('error'), deadLetterHeader('message')].filter((part) => part !== '').join(': ')}
       stack={deadLetterHeader('stack')}
-      downloadUrl={downloadUrlOf(deadLetterTopicOf(queue), id)}
+      downloadUrl={downloadUrlOf(deadLetterTopicOf(queue), job.position)}
     />
   )
 }

@@ -1,5 +1,5 @@
 /** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
-import type { QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
+import type { LargestKeys, QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import { continuingText, openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
@@ -14,6 +14,8 @@ import { Table } from '../../parts/table.tsx'
 import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
 
 const COLUMNS = [{ name: 'Key pattern' }, { name: 'Headers' }, { name: <span class="sr">Remove</span> }]
+
+const KEY_COLUMNS = [{ name: 'Largest keys' }, { name: 'Ready', kind: 'num' }, { name: 'Taken', kind: 'num' }] as const
 
 /** Each tab's URL path, its label, and the field of `QueueState` that holds its count. */
 const TABS = [
@@ -69,11 +71,31 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
                 </StatusMessage>
               )}
               <Tabs state={data} tab={tab} />
+              {tab === '' && data.largestKeys !== undefined && <LargestKeyTable {...data.largestKeys} />}
               <TabContent key={`${group} ${tab}`} target={target} state={data} tab={tab} />
             </>
           )}
         </Section>
       )}
+    </>
+  )
+}
+
+function LargestKeyTable({ keys, unreadCount }: LargestKeys) {
+  return (
+    <>
+      {keys.length > 0 && (
+        <Table label="Largest keys" columns={KEY_COLUMNS}>
+          {keys.map(({ key, keyBase64, readyCount, takenCount }) => (
+            <tr key={key ?? keyBase64}>
+              <td class="name">{printableText(key ?? keyBase64 ?? 'no key')}</td>
+              <td class="num">{integerText(readyCount)}</td>
+              <td class="num">{integerText(takenCount)}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+      {unreadCount > 0 && <p class="dim">The keys of {counted(unreadCount, 'ready job')} are not read yet.</p>}
     </>
   )
 }
@@ -95,6 +117,7 @@ function QueueSummaryLine({
       )}
       <span>{counted(waitingWorkerCount, 'idle worker')}</span>
       {summary?.byKey && <span>ordered by key</span>}
+      {summary?.fair && <span>fair order</span>}
       {summary?.priorities && <span>priorities</span>}
       {controls.rateLimit !== null && <span>rate-limited</span>}
       {controls.bindings.length > 0 && <span>{counted(controls.bindings.length, 'binding')}</span>}

@@ -23,8 +23,8 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'repeats-a-dispatch-and-uses-its-sequence-again',
     'rocketmq#7927',
     SENDER,
-    '    if (isRetry) this.#producers.delete(partitionKeyOf(dispatch))\n    else this.#producers.set(partitionKeyOf(dispatch), {',
-    '    if (!isRetry) this.#producers.set(partitionKeyOf(dispatch), {',
+    '    if (isRetry) this.#producers.delete(partitionKeyOf(dispatch))\n    else this.#advanceProducer(dispatch)',
+    '    if (!isRetry) this.#advanceProducer(dispatch)',
   ),
   defineMutant(
     'forgets-what-a-former-coordinator-has-begun',
@@ -69,7 +69,7 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'if (dueMs !== null && dueMs < 0) return { ...job, dueMs, value }',
   ),
   defineMutant('orders-jobs-by-id', FROM_RELEASE_0_2_0, INTAKE, '        sequence: sequence + index,\n', ''),
-  defineMutant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === '' || isDeduplicated", 'true'),
+  defineMutant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === ''", 'true'),
   defineMutant('stores-jobs-for-a-replaced-topic', FROM_THIS_PROJECT, INTAKE, '    await topics.tryCatchUp()\n', ''),
   defineMutant(
     'keeps-the-jobs-of-a-deleted-topic',
