@@ -181,7 +181,7 @@ async function measureFlood(client: Client, system: CrashableSystem, floodCount:
       samples.push({ cell: `${order} order, ${cell}`, figures })
     }
     await measure('after the flood', await probe())
-    const { brokerId } = client.groups.peekCoordinator(order)!
+    const { brokerId } = await client.groups.findCoordinator(order, {})
     const coordinator = Object.keys(system.pids()).find((name) => name.endsWith(String(brokerId)))!
     await system.kill(coordinator)
     const [firstMs] = await Promise.all([probe(), sleep(FAILOVER_WAIT_MS)])

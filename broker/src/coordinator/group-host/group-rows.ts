@@ -45,7 +45,7 @@ export function isPositionKey(key: string): boolean {
 }
 
 export function groupPrefix(prefix: string, groupId: string): string {
-  return `${recordsPrefix(prefix)}${hex(groupId)}/`
+  return `${recordsPrefix(prefix)}${groupHex(groupId)}/`
 }
 
 const DUE_DIGITS = 15
@@ -57,12 +57,12 @@ export function delayedPrefix(prefix: string): string {
 
 /** The first row key of a queue's delayed jobs that are due at or after `dueMs`. */
 export function delayedStartKey(prefix: string, groupId: string, dueMs: number): string {
-  return `${delayedPrefix(prefix)}${hex(groupId)}/${String(Math.max(0, dueMs)).padStart(DUE_DIGITS, '0')}`
+  return `${delayedPrefix(prefix)}${groupHex(groupId)}/${String(Math.max(0, dueMs)).padStart(DUE_DIGITS, '0')}`
 }
 
 /** The key that follows all delayed jobs of a queue. */
 export function delayedEndKey(prefix: string, groupId: string): string {
-  return `${delayedPrefix(prefix)}${hex(groupId)}0`
+  return `${delayedPrefix(prefix)}${groupHex(groupId)}0`
 }
 
 export function delayedKey(prefix: string, { groupId, jobId, dueMs, sequence }: DelayedJobTime): string {
@@ -72,7 +72,7 @@ export function delayedKey(prefix: string, { groupId, jobId, dueMs, sequence }: 
 
 /** The key prefix of a queue's index entries, which map each delayed job's id to its due time. */
 export function dueTimesPrefix(prefix: string, groupId: string): string {
-  return `${prefix}i/${hex(groupId)}/`
+  return `${prefix}i/${groupHex(groupId)}/`
 }
 
 export function dueTimeKey(prefix: string, { groupId, jobId }: DelayedJobName): string {
@@ -175,4 +175,12 @@ export function decodeRow(row: Buffer): { readonly key: Buffer; readonly value: 
 
 function hex(id: string): string {
   return Buffer.from(id).toString('hex')
+}
+
+/** The rows of a batch mostly belong to one group. */
+let lastGroup = { groupId: '', hex: '' }
+
+function groupHex(groupId: string): string {
+  if (lastGroup.groupId !== groupId) lastGroup = { groupId, hex: hex(groupId) }
+  return lastGroup.hex
 }

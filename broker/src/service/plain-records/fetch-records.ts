@@ -94,7 +94,7 @@ export class RecordFetcher {
     let unsentBytes = 0
     const end = (): void => {
       this.#waits.delete(wait)
-      wait.abort()
+      wait.abort(signal.reason)
       reservation.release()
       fetchBudget.release(unsentBytes)
     }

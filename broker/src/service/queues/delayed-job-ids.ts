@@ -60,5 +60,5 @@ export function publicId(storedId: string): string | null {
  */
 export function generateJobId(sequence: number, suffix: string): string {
   const digits = sequence.toString(16).padStart(SEQUENCE_DIGITS, '0') + suffix
-  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  return `${digits.slice(0, 8)}-${digits.slice(8, 12)}-${digits.slice(12, 16)}-${digits.slice(16, 20)}-${digits.slice(20)}`
 }

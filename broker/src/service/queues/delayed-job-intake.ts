@@ -156,14 +156,18 @@ export class JobIntake {
   }
 
   async #storedJobsOf(requests: readonly PutRequest[]): Promise<ReadonlyMap<string, DueJob>> {
-    await this.#options.table.whenStoreCaughtUp()
-    const markers = await this.#options.table.findAll(requests.flatMap(({ markerId }) => markerId ?? []))
-    const ids = requests.flatMap(({ jobs, markerId }) => {
-      const marker = markers.find(({ jobId }) => jobId === markerId)
-      return marker === undefined ? jobs.flatMap(({ jobId }) => jobId ?? []) : idsOf(jobs, seedOf(marker))
+    const find = (ids: readonly string[]) => this.#options.table.findLatest([...ids, ...ids.map(immediateId)])
+    const stored = await find(
+      requests.flatMap(({ jobs, markerId }) =>
+        [markerId, ...jobs.map(({ jobId }) => jobId)].filter((id) => id !== null),
+      ),
+    )
+    // A repeated request waits for its jobs again, also for those with generated ids.
+    const repeatedIds = requests.flatMap(({ jobs, markerId }) => {
+      const marker = markerId === null ? undefined : stored.get(markerId)
+      return marker === undefined ? [] : idsOf(jobs, seedOf(marker))
     })
-    const jobs = await this.#options.table.findAll([...ids, ...ids.map(immediateId)])
-    return new Map([...markers, ...jobs].map((job) => [job.jobId, job]))
+    return repeatedIds.length === 0 ? stored : new Map([...stored, ...(await find(repeatedIds))])
   }
 
   /**

@@ -42,13 +42,10 @@ const READ_COST = 20
  */
 export async function findWaiting(table: DelayedJobTable, jobId: string): Promise<DueJob | null> {
   if (publicId(jobId) !== jobId) return null
-  await table.whenStoreCaughtUp()
   // A job without a delay is stored under `immediateId`, to keep it separate from a schedule with the same id.
-  for (const storedId of [jobId, immediateId(jobId)]) {
-    const job = await table.find(storedId)
-    if (job !== null && !job.value.isPut) return job
-  }
-  return null
+  const storedIds = [jobId, immediateId(jobId)]
+  const jobs = await table.findLatest(storedIds)
+  return storedIds.map((storedId) => jobs.get(storedId)).find((job) => job?.value.isPut === false) ?? null
 }
 
 export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery): Promise<DelayedJobList> {

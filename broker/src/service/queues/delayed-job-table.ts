@@ -30,6 +30,16 @@ interface Removal {
   isApplied: boolean
 }
 
+/** A committed change that the store may not have yet. */
+interface UnappliedChange {
+  readonly removed: readonly RemovedJob[]
+  readonly added: readonly DueJob[]
+  readonly earliestDueMs: number
+}
+
+/** Beyond this many changes, a put waits for the store. */
+const UNAPPLIED_COUNT_MAX = 8
+
 export class DelayedJobTable {
   readonly queue: string
   readonly active: ActiveCoordinator
@@ -43,7 +53,8 @@ export class DelayedJobTable {
   /** Callbacks for the removal of a job, by its key. */
   readonly #waiters = new Map<string, Set<() => void>>()
   #removals: Removal[] = []
-  readonly #unapplied = new Set<{ readonly earliestDueMs: number }>()
+  /** In the order of the log. */
+  readonly #unapplied = new Set<UnappliedChange>()
   #saving: Promise<unknown> = Promise.resolve()
   #isScanning = false
   /** The store position at which the next scan resumes; null = the beginning. See DueQuery. */
@@ -77,6 +88,22 @@ export class DelayedJobTable {
   /** Like {@link find}. Omits the ids that are not stored. */
   findAll(jobIds: readonly string[]): Promise<readonly DueJob[]> {
     return this.active.store.delayedJobs(this.queue, [...new Set(jobIds)])
+  }
+
+  /**
+   * Like {@link findAll}, with every change that was begun before the call, and usually without waiting for the store.
+   * Errors: also NOT_COORDINATOR.
+   */
+  async findLatest(jobIds: readonly string[]): Promise<Map<string, DueJob>> {
+    await (this.#unapplied.size > UNAPPLIED_COUNT_MAX ? this.whenStoreCaughtUp() : this.#saving)
+    const [changes, wanted] = [[...this.#unapplied], new Set(jobIds)]
+    const jobs = new Map((await this.findAll(jobIds)).map((job) => [job.jobId, job]))
+    if (this.active.isOver) throw new StratalogError('NOT_COORDINATOR')
+    for (const { removed, added } of changes) {
+      for (const { jobId } of removed) jobs.delete(jobId)
+      for (const job of added) if (wanted.has(job.jobId)) jobs.set(job.jobId, job)
+    }
+    return jobs
   }
 
   /** Whether no stored entry is due, also among the changes that the store has not applied yet. */
@@ -189,10 +216,10 @@ export class DelayedJobTable {
       this.#waiters.delete(key)
     }
     const earliestDueMs = Math.min(...added.map(({ dueMs }) => dueMs))
-    const addition = { earliestDueMs }
-    this.#unapplied.add(addition)
+    const change = { removed, added, earliestDueMs }
+    this.#unapplied.add(change)
     void this.active.whenApplied().then(() => {
-      this.#unapplied.delete(addition)
+      this.#unapplied.delete(change)
       removal.isApplied = true
       this.#dropAppliedRemovals()
       if (earliestDueMs <= this.#scannedUntilMs) this.#restartScan()
