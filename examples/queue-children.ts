@@ -23,6 +23,8 @@ await Promise.all([
         // Postponing uses no attempt, and frees the worker.
         if ((await pages.getJob(id)) !== null) return await job.postpone(200)
         if ((await pages.dead.getJob(id)) !== null) return await job.fail(new Error(`page ${id} has failed`))
+        // It may have been redriven between the two lookups.
+        if ((await pages.getJob(id)) !== null) return await job.postpone(200)
       }
       console.log(`bound a book of ${rendered.length} pages`)
       shutdown.abort()

@@ -95,18 +95,22 @@ export class JobOutcomes {
     const tracked = this.#open.getOrUnpark(position)
     if (tracked === undefined) return this.#open.ledgerOf(position).remove(position.offset)
     if (awaitsDeadLetter(tracked.job)) return false
-    if (!tracked.isUnsent) tracked.worker?.options.onLost([this.#open.idOf(tracked)])
-    this.#transitions.finish(tracked)
+    this.#drop(tracked)
     return true
   }
 
   /** Drops jobs below `offset`: all that are not dispatched yet, and the unfinished ones that `mayDrop` selects. */
   dropBelow(partition: number, offset: number, mayDrop: (tracked: TrackedJob) => boolean): void {
     for (const tracked of this.#open.tracked[partition]!.values()) {
-      if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)
+      if (tracked.job.offset < offset && mayDrop(tracked)) this.#drop(tracked)
     }
     this.#open.dropUntrackedBelow(partition, offset)
     this.#open.ledgers[partition]!.skipThrough(offset - 1)
     this.#backlog.newJobs.skipTo(partition, offset)
+  }
+
+  #drop(tracked: TrackedJob): void {
+    if (!tracked.isUnsent) tracked.worker?.options.onLost([this.#open.idOf(tracked)])
+    this.#transitions.finish(tracked)
   }
 }

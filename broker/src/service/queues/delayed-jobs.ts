@@ -57,6 +57,10 @@ export class DelayedJobs {
     await (job === null ? delayed.forgetEnqueuedIds() : delayed.releaseId(job))
   }
 
+  async reserveIds(queue: string, jobIds: readonly string[]): Promise<void> {
+    await this.#queueOf(queue).reserveIds(jobIds)
+  }
+
   async count(queue: string): Promise<number> {
     return await this.#queueOf(queue).count()
   }

@@ -33,11 +33,14 @@ import {
 import { JobSender, type JobSenderOptions, RETRY_MS } from './delayed-job-sender.ts'
 import { DelayedJobTable, type RemovedJob } from './delayed-job-table.ts'
 import type { ReleasedId } from './id-release.ts'
-import { ID_RETENTION_MS } from './job-times.ts'
+import { ID_PLACEHOLDER, ID_RETENTION_MS } from './job-times.ts'
 
 export interface DelayedQueueOptions extends JobSenderOptions, TopicBindingOptions {
   readonly warn: (error: unknown, text: string) => void
 }
+
+/** The entry of an id that a redrive has reserved. That of a put has no value. */
+const REDRIVEN_ID = { ...ID_PLACEHOLDER, value: Buffer.from('redriven') }
 
 export class DelayedQueue {
   readonly #options: DelayedQueueOptions
@@ -46,8 +49,8 @@ export class DelayedQueue {
   readonly #binding: TopicBinding
   readonly #intake: JobIntake
   readonly #sender: JobSender
-  /** The timestamps of the jobs whose ids are released next, by stored id. */
-  #releasedIds = new Map<string, number>()
+  /** The jobs whose ids are released next. */
+  readonly #releasedIds: ReleasedId[] = []
   readonly #releasing = new CoalescedTask(() => this.#releaseIds())
   #lastStep: Promise<unknown> = Promise.resolve()
   /** Steps that are running or waiting. */
@@ -144,19 +147,42 @@ export class DelayedQueue {
 
   /** Lets the job's id be put again. */
   releaseId(job: ReleasedId): Promise<void> {
-    this.#releasedIds.set(job.jobId, job.putAtMs).set(immediateId(job.jobId), job.putAtMs)
+    this.#releasedIds.push(job)
     return this.#releasing.run()
   }
 
   async #releaseIds(): Promise<void> {
-    const [table, putTimes] = [this.#table, this.#releasedIds]
-    this.#releasedIds = new Map()
+    const released = this.#releasedIds.splice(0)
     await this.#runExclusively(async () => {
-      await table.whenStoreCaughtUp()
-      const entries = await table.findAll([...putTimes.keys()])
-      const isOfJob = ({ jobId, dueMs, value }: DueJob): boolean =>
-        value.isPut && dueMs - ID_RETENTION_MS <= putTimes.get(jobId)!
-      await table.save({ removed: entries.filter(isOfJob) })
+      const entries = await this.#table.findLatest(released.flatMap(({ jobId }) => [jobId, immediateId(jobId)]))
+      const removed = released.flatMap(({ jobId, putAtMs, isRedriven }) =>
+        [jobId, immediateId(jobId)]
+          .flatMap((storedId) => entries.get(storedId) ?? [])
+          .filter(({ dueMs, value }) => value.isPut && dueMs - ID_RETENTION_MS <= putAtMs)
+          .filter(({ value }) => isRedriven === (value.value !== null)),
+      )
+      await this.#table.save({ removed: [...new Set(removed)] })
+    })
+  }
+
+  /** Starts a deduplication window for each id that is not in one. */
+  reserveIds(jobIds: readonly string[]): Promise<void> {
+    const table = this.#table
+    return this.#runStep(async () => {
+      await this.#binding.bind()
+      const nowMs = expiryTimeMs(this.#options.clock)
+      const entries = await table.findLatest(jobIds.flatMap((jobId) => [jobId, immediateId(jobId)]))
+      const isRecent = (entry: DueJob | undefined): boolean => entry?.value.isPut === true && entry.dueMs > nowMs
+      const isFree = (jobId: string): boolean => {
+        const entry = entries.get(immediateId(jobId))
+        return entry?.value.isPut !== false && !isRecent(entry) && !isRecent(entries.get(jobId))
+      }
+      const storedIds = [...new Set(jobIds)].filter(isFree).map(immediateId)
+      const entry = { groupId: table.queue, dueMs: this.#options.clock.nowMs() + ID_RETENTION_MS, value: REDRIVEN_ID }
+      await table.save({
+        removed: storedIds.flatMap((storedId) => entries.get(storedId) ?? []),
+        added: storedIds.map((jobId) => ({ ...entry, jobId })),
+      })
     })
   }
 

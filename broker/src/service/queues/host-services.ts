@@ -6,7 +6,7 @@ import { BatchAppend } from './batch-append.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { serveDelayedJobs } from './delayed-job-messages.ts'
 import { DelayedJobs } from './delayed-jobs.ts'
-import { RELEASE_IDS, releaseIds } from './id-release.ts'
+import { RELEASE_IDS, RESERVE_IDS, releaseIds } from './id-release.ts'
 import { FIND_JOB, formatJobPosition, LIST_JOBS, REMOVE_JOB } from './job-messages.ts'
 import { JobWriter } from './job-writer.ts'
 import type { QueueContext } from './queue-context.ts'
@@ -35,6 +35,7 @@ export function createQueueHost(broker: QueueContext): QueueHost {
   })
   serveDelayedJobs(requests, delayed)
   requests.serve(RELEASE_IDS, ({ queue, job }) => delayed.releaseIds(queue, job).then(() => null))
+  requests.serve(RESERVE_IDS, ({ queue, jobIds }) => delayed.reserveIds(queue, jobIds).then(() => null))
   const queues = new QueueHost({ ...broker, deadLetters, delayed })
   new RedriveHost({ ...broker, host: queues, writer })
   serveJobRequests(broker, queues)
@@ -53,7 +54,7 @@ function serveJobRequests(broker: QueueContext, queues: QueueHost): void {
     // Check this first, so that an unknown job id does not create a group, as `queue.begin` would.
     if (found === null) return false
     // First, so that a failure leaves the request safe to repeat.
-    await releaseIds(broker, request.queue, found.job.content)
+    await releaseIds(broker, request, found.job.content)
     let isRemoved = await unroutedJobs.remove(request, found.job)
     if (!isRemoved) {
       await queue.begin()

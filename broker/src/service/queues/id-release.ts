@@ -1,4 +1,9 @@
-/** Lets the id of a job that has failed or was removed be put again, before its deduplication window has passed. */
+/**
+ * Lets the id of a job that has failed or was removed be put again, before its deduplication window has passed. A
+ * redrive reserves the id once more.
+ *
+ * Only the queue's own group counts. Otherwise a failure in another group would let that one run the job twice.
+ */
 import * as v from '@badrap/valita'
 import { JOB_HEADERS } from '@stratalog/proto'
 import { allows } from '../../config/feature-levels.ts'
@@ -7,11 +12,14 @@ import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requ
 import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { ID_RETENTION_MS } from './job-times.ts'
 import type { QueueContext } from './queue-context.ts'
+import type { QueueName } from './queue-messages.ts'
 
 export interface ReleasedId {
   readonly jobId: string
   /** The job's timestamp. The id stays in use if a later job has it. */
   readonly putAtMs: number
+  /** A redriven job releases only what a redrive has reserved, because any other job with its id is newer. */
+  readonly isRedriven: boolean
 }
 
 /** `job` is null for all jobs of the queue. */
@@ -19,8 +27,18 @@ export const RELEASE_IDS: PeerRequestType<{ readonly queue: string; readonly job
   kind: 'release-job-ids',
   timeoutMs: 10_000,
   request: jsonBody(
-    v.object({ queue: v.string(), job: v.object({ jobId: v.string(), putAtMs: v.number() }).nullable() }),
+    v.object({
+      queue: v.string(),
+      job: v.object({ jobId: v.string(), putAtMs: v.number(), isRedriven: v.boolean() }).nullable(),
+    }),
   ),
+  response: EMPTY_BODY,
+}
+
+export const RESERVE_IDS: PeerRequestType<{ readonly queue: string; readonly jobIds: string[] }, null> = {
+  kind: 'reserve-job-ids',
+  timeoutMs: 10_000,
+  request: jsonBody(v.object({ queue: v.string(), jobIds: v.array(v.string()) })),
   response: EMPTY_BODY,
 }
 
@@ -28,12 +46,34 @@ export const RELEASE_IDS: PeerRequestType<{ readonly queue: string; readonly job
  * Errors: any error from the queue's coordinator.
  * @param content null for all jobs.
  */
-export async function releaseIds(context: QueueContext, queue: string, content: JobContent | null): Promise<void> {
+export async function releaseIds(
+  context: QueueContext,
+  { queue, groupId }: QueueName,
+  content: JobContent | null,
+): Promise<void> {
   const { coordinators, image, clock } = context
-  if (!allows(image(), 'released-job-ids') || isDeadLetterQueue(queue)) return
+  if (!allows(image(), 'released-job-ids') || groupId !== queue || isDeadLetterQueue(queue)) return
   if (content === null) return void (await coordinators.send(queue, RELEASE_IDS, { queue, job: null }))
-  const jobId = content.headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.toString()
+  const jobId = headerOf(content, JOB_HEADERS.putId)
   // Twice the window, for clock skew.
   if (jobId === undefined || content.timestampMs < clock.nowMs() - 2 * ID_RETENTION_MS) return
-  await coordinators.send(queue, RELEASE_IDS, { queue, job: { jobId, putAtMs: content.timestampMs } })
+  const isRedriven = headerOf(content, JOB_HEADERS.redriven) === queue
+  await coordinators.send(queue, RELEASE_IDS, { queue, job: { jobId, putAtMs: content.timestampMs, isRedriven } })
+}
+
+/** For jobs that are about to be redriven. Errors: any error from the queue's coordinator. */
+export async function reserveIds(
+  context: QueueContext,
+  queue: string,
+  jobs: readonly Pick<JobContent, 'headers'>[],
+): Promise<void> {
+  const jobIds = jobs
+    .filter((job) => (headerOf(job, JOB_HEADERS.onlyGroup) ?? queue) === queue)
+    .flatMap((job) => headerOf(job, JOB_HEADERS.putId) ?? [])
+  if (jobIds.length > 0 && allows(context.image(), 'released-job-ids'))
+    await context.coordinators.send(queue, RESERVE_IDS, { queue, jobIds })
+}
+
+function headerOf({ headers }: Pick<JobContent, 'headers'>, name: string): string | undefined {
+  return headers.findLast(({ key }) => key === name)?.value?.toString()
 }

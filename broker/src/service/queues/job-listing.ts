@@ -146,11 +146,24 @@ export class JobListing {
         const rank = found === null ? -1 : this.#idsOf(partition, found.job).indexOf(id)
         if (rank < 0) continue
         if (rank === 0) return found
-        if (newest === null || found!.job.content.timestampMs > newest.job.content.timestampMs) newest = found
-        if (rank === 1) break
+        if (newest === null || this.#isNewer(found!.job, newest.job)) newest = found
+        // The remaining candidates are older, unless this job has moved behind them.
+        if (rank === 1 && this.#firstPositionOf(found!.job).offset === offset) break
       }
     }
     return newest
+  }
+
+  #isNewer(job: Delivery, other: Delivery): boolean {
+    const [first, otherFirst] = [this.#firstPositionOf(job), this.#firstPositionOf(other)]
+    if (first.partition === otherFirst.partition) return first.offset > otherFirst.offset
+    return job.content.timestampMs > other.content.timestampMs
+  }
+
+  /** Where a job was before it was redriven. Dead letters keep their own order. */
+  #firstPositionOf(job: Delivery): JobPosition {
+    const { queue } = this.#options
+    return (!isDeadLetterQueue(queue) && parseJobPosition(jobIdOf(queue, '', job.content.headers))) || job
   }
 
   /**
@@ -193,8 +206,12 @@ export class JobListing {
     state: JobState | null,
     count?: number,
   ): AsyncGenerator<Chunk, void> {
+    const ledger = this.#options.dispatch.ledgers[partition]!
     for await (const { jobs, endOffset } of this.#read(partition, startOffset, state, count)) {
-      const statuses = jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
+      const statuses = jobs.flatMap(({ offset, content }) => {
+        const job = ledger.peek(offset)
+        return job !== null && awaitsDeadLetter(job) ? [] : (this.#statusOf({ partition, offset }, content) ?? [])
+      })
       yield { jobs: statuses.filter((job) => state === null || job.state === state), endOffset }
     }
   }
@@ -239,12 +256,10 @@ export class JobListing {
     const ledger = dispatch.ledgers[partition]!
     const tracked = dispatch.openJob(jobPosition)
     const job = ledger.peek(offset) ?? undefined
-    if (
-      job === undefined ? offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset) : awaitsDeadLetter(job)
-    )
-      return null
+    if (job === undefined && (offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset))) return null
     const nowMs = this.#options.nowMs()
-    const state = job === undefined ? 'ready' : stateOf(job, nowMs)
+    // A failed job is found until its dead letter is, so that it never seems to have succeeded.
+    const state = job === undefined ? 'ready' : awaitsDeadLetter(job) ? 'taken' : stateOf(job, nowMs)
     const options = policy.optionsOf(content)
     const isWanted = policy.accepts(content, options) && nowMs < policy.expiryMs(content.timestampMs, options)
     if (!isWanted && state !== 'taken') return null
@@ -255,7 +270,7 @@ export class JobListing {
         attempt: job?.attempts ?? 0,
         epoch,
         content,
-        lockedUntilMs: state === 'taken' ? job!.deadlineMs : 0,
+        lockedUntilMs: state === 'taken' && !awaitsDeadLetter(job!) ? job!.deadlineMs : 0,
         countedAttempts: job === undefined ? 0 : countedAttempts(job),
       },
       state,

@@ -149,7 +149,7 @@ export class QueueHost {
     requests.serve(COUNT_DELAYED_JOBS, ({ queue }) => options.delayed.count(queue))
     requests.serve(PURGE_QUEUE, async (name) => {
       if (!(await options.unroutedJobs.purge(name))) await (await this.openForWorkers(name)).purge()
-      await releaseIds(options, name.queue, null)
+      await releaseIds(options, name, null)
       return null
     })
   }
@@ -191,7 +191,7 @@ export class QueueHost {
       persistsDeliveryState: this.#options.persistsDeliveryState,
       writeDeadLetter: async (dead, content) => {
         const { partition, offset } = dead.delivery
-        await releaseIds(this.#options, name, content)
+        await releaseIds(this.#options, { queue: name, groupId }, content)
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
         // Only the default group (named like the queue) responds to the job's producer; others process copies.
         if (groupId === name) void jobResponses.reportFailure(name, content.headers, dead.reason)

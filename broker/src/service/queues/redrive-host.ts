@@ -20,6 +20,7 @@ import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { redriveId } from './delayed-job-ids.ts'
+import { reserveIds } from './id-release.ts'
 import { formatJobPosition } from './job-messages.ts'
 import { JobReader, READ_COUNT_MAX } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
@@ -123,9 +124,10 @@ export class RedriveHost {
       await takeWhileGroupExists(this.#options.coordinators, topic, candidates),
     )
     const letters = await host.openForWorkers(deadQueueName)
+    const jobs = moves.map(({ job }) => job)
+    await reserveIds(this.#options, topic.name, jobs)
     await this.#write(topic, moves)
     await letters.removeJobs(moves.map(({ letter }) => letter))
-    const jobs = moves.map(({ job }) => job)
     return {
       redrivenCount: moves.length,
       bytes: totalRecordBytes(jobs),

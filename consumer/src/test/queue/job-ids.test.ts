@@ -72,7 +72,7 @@ test('a duplicate is reported, and the id of a failed or removed job is free', W
   await failNext(queue)
   assert.deepEqual([await put('second'), await put('dropped')], [true, false])
   await queue.dead.retry()
-  assert.equal((await queue.getJob('a'))?.value, 'first')
+  assert.equal((await queue.getJob('a'))?.value, 'second')
   await queue.purge()
   assert.equal(await put('third'), true)
   assert.equal(await queue.removeJob('a'), true)
@@ -109,3 +109,47 @@ test(
     )
   },
 )
+
+test('a redriven job holds its id, and its failure does not release the id of a newer job', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'redriven')
+  await queue.put('old', { id: 'x' })
+  await failNext(queue)
+  await queue.dead.retry()
+  assert.equal(await queue.putIfAbsent('again', { id: 'x' }), false)
+  await failNext(queue)
+  assert.equal(await queue.putIfAbsent('new', { id: 'x' }), true)
+  await queue.dead.retry()
+  assert.equal((await queue.getJob('x'))?.value, 'new')
+  const newer = await queue.take()
+  await failNext(queue)
+  assert.equal(await queue.putIfAbsent('third', { id: 'x' }), false)
+  await newer.done()
+})
+
+test('a failure or a purge in another group does not release an id', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'audited')
+  await using audit = createQueue<string>(world.client, 'audited', { group: 'audit' })
+  await queue.put('pay', { id: 'x' })
+  await failNext(audit)
+  await audit.purge()
+  assert.equal(await queue.putIfAbsent('pay', { id: 'x' }), false)
+})
+
+test('a failing job is found in its queue until it is among the dead letters', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'moving')
+  for (const id of ['a', 'b', 'c', 'd', 'e']) {
+    await queue.put('fails', { id })
+    const failing = (await queue.take()).fail('no')
+    while ((await queue.getJob(id)) !== null);
+    assert.notEqual(await queue.dead.getJob(id), null)
+    await failing
+  }
+})
+
+test('a purge aborts the signal of a running job', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'purged')
+  await queue.put('runs')
+  const { signal } = await queue.take()
+  await queue.purge()
+  await until(() => signal.aborted, 'the abort')
+})

@@ -6,10 +6,9 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
-import { type Entry, type JobSpec, QueueModel } from './model.ts'
+import { type Entry, type JobSpec, QUEUE, QueueModel } from './model.ts'
 
 export const DAY_MS = 24 * 3_600_000
-export const QUEUE = 'orders'
 export const GROUPS: readonly string[] = [QUEUE, 'audit']
 /** The deadline for expected events. It is generous, because only a failing history reaches it. */
 export const DEADLINE_MS = 20_000

@@ -7,6 +7,8 @@
 import assert from 'node:assert/strict'
 import type { Job, Priority } from '@stratalog/consumer'
 
+export const QUEUE = 'orders'
+
 export interface JobSpec {
   /** Unique, except among the runs of a schedule. */
   readonly value: string
@@ -25,6 +27,8 @@ export interface Entry {
   readonly spec: JobSpec
   readonly group: string
   readonly expiryDay: number
+  readonly addedDay: number
+  readonly isRedriven: boolean
   /** The `id` of its first delivery, which distinguishes the runs of a schedule. */
   jobId?: string
   isTaken: boolean
@@ -71,7 +75,7 @@ export class QueueModel {
   deadLetters: DeadLetter[] = []
   #day = 0
   /** The job that was last enqueued today with each id, unless it has failed or was removed. */
-  readonly #recentIds = new Map<string, JobSpec>()
+  readonly #recentIds = new Map<string, JobSpec | 'redriven'>()
 
   constructor(config: QueueConfig) {
     this.config = config
@@ -155,12 +159,14 @@ export class QueueModel {
   remove(entry: Entry): void {
     this.finish(entry)
     const { putId } = entry.spec
-    if (putId !== null && this.#recentIds.get(putId) === entry.spec) this.#recentIds.delete(putId)
+    if (putId === null || entry.group !== QUEUE) return
+    const isOwner = this.#recentIds.get(putId) === (entry.isRedriven ? 'redriven' : entry.spec)
+    if (isOwner && entry.addedDay === this.#day) this.#recentIds.delete(putId)
   }
 
   purge(group: string): void {
     this.entries = this.entries.filter((entry) => entry.group !== group)
-    this.#recentIds.clear()
+    if (group === QUEUE) this.#recentIds.clear()
   }
 
   fail(entry: Entry, message: string | null): void {
@@ -201,7 +207,9 @@ export class QueueModel {
 
   redrive(letter: DeadLetter): void {
     this.deadLetters = this.deadLetters.filter((each) => each !== letter)
-    this.#add(letter.spec, letter.group, Number.POSITIVE_INFINITY)
+    const { putId } = letter.spec
+    if (putId !== null && letter.group === QUEUE && !this.#recentIds.has(putId)) this.#recentIds.set(putId, 'redriven')
+    this.#add(letter.spec, letter.group, Number.POSITIVE_INFINITY, true)
   }
 
   #enqueueDue(spec: JobSpec): void {
@@ -214,9 +222,9 @@ export class QueueModel {
     for (const [group, matches] of this.config.bindings) if (matches(spec)) this.#add(spec, group, expiryDay)
   }
 
-  #add(spec: JobSpec, group: string, expiryDay: number): void {
+  #add(spec: JobSpec, group: string, expiryDay: number, isRedriven = false): void {
     const state = { isTaken: false, readyDay: 0, attempts: 0, isAttemptUncertain: false, isSuspect: false }
-    this.entries.push({ spec, group, expiryDay, ...state })
+    this.entries.push({ spec, group, expiryDay, addedDay: this.#day, isRedriven, ...state })
   }
 
   #expire(): void {

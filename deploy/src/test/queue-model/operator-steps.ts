@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { collect } from '@stratalog/test-support'
-import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
+import { DAY_MS, GROUPS, type History } from './history.ts'
+import { QUEUE } from './model.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
 
 /** Limits how far the steps advance the clock, so that no dead letter reaches its retention of 30 days. */

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Job } from '@stratalog/consumer'
 import { withResolvers } from '@stratalog/proto'
-import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History, QUEUE } from './history.ts'
-import type { Entry } from './model.ts'
+import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History } from './history.ts'
+import { type Entry, QUEUE } from './model.ts'
 import { withinDeadline } from './observations.ts'
 
 const PRIORITY_PARTITIONS = { normal: 0, high: 1, low: 2 }

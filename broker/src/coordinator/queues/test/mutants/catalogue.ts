@@ -345,7 +345,7 @@ export const QUEUE_MUTANTS: readonly MutantDefinition<object>[] = [
     'saves-a-page-without-its-parked-jobs',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
-    '.concat(this.parked.onPage(page))',
+    'this.parked.onPage(page), ',
     '',
   ),
   defineMutant(
@@ -359,7 +359,7 @@ export const QUEUE_MUTANTS: readonly MutantDefinition<object>[] = [
     'keeps-parked-jobs-after-a-purge',
     'this project (job-outcomes.ts)',
     'queues/job-outcomes.ts',
-    '    this.#open.dropParkedBelow(partition, offset)\n',
+    '    this.#open.dropUntrackedBelow(partition, offset)\n',
     '',
   ),
 ]
