@@ -9,9 +9,11 @@ import { after, test } from 'node:test'
 /** Budget for the files that index.html references, and for the code that the other scripts share. */
 const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
 /** Budget for the lazily loaded pages. */
-const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
+const LAZY = { bytesMax: 25_000, zippedBytesMax: 9000 }
 /** Budget for the pages and dialogs of the schema registry, which are a script of their own. */
 const SCHEMAS = { bytesMax: 15_000, zippedBytesMax: 6000 }
+/** Likewise for the pages of queues. */
+const QUEUES = { bytesMax: 25_000, zippedBytesMax: 9000 }
 /** Likewise for the pages of tables. */
 const TABLES = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** Likewise for the Keys, Tiers and Settings tabs of a topic. */
@@ -47,6 +49,8 @@ test('scripts and styles stay within their size budgets', () => {
   assertBudget(initial, INITIAL)
   const schemas = lazy.filter((path) => basename(path).startsWith('lazy-schemas'))
   assertBudget(schemas, SCHEMAS)
+  const queues = lazy.filter((path) => basename(path).startsWith('lazy-queues'))
+  assertBudget(queues, QUEUES)
   const tables = lazy.filter((path) => basename(path).startsWith('lazy-tables'))
   assertBudget(tables, TABLES)
   const tabs = lazy.filter((path) => basename(path).startsWith('lazy-tabs'))
@@ -56,7 +60,7 @@ test('scripts and styles stay within their size budgets', () => {
   const sites = lazy.filter((path) => basename(path).startsWith('lazy-sites'))
   assertBudget(sites, SITES)
   assertBudget(
-    lazy.filter((path) => ![...schemas, ...tables, ...tabs, ...records, ...sites].includes(path)),
+    lazy.filter((path) => ![...schemas, ...queues, ...tables, ...tabs, ...records, ...sites].includes(path)),
     LAZY,
   )
 })

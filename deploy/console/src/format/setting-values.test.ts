@@ -16,10 +16,11 @@ test('values with a unit round-trip to the stored value', () => {
   assert.equal(toBaseUnit('1.5 H', 'ms'), '5400000')
 })
 
-test('a value without a unit is unchanged', () => {
+test('a value without a unit is unchanged, and a duration without one is invalid', () => {
   assert.equal(formatWithUnit('-1', 'ms'), null)
   assert.equal(formatWithUnit('compact', null), null)
   assert.equal(formatWithUnit('0', 'bytes'), null)
-  for (const text of ['-1', '3 months', '0.3 ms', 'compact']) assert.equal(toBaseUnit(text, 'ms'), text)
+  assert.equal(toBaseUnit('-1', 'ms'), '-1')
+  for (const text of ['3', '3 months', 'compact']) assert.equal(toBaseUnit(text, 'ms'), null)
   assert.equal(toBaseUnit('3 d', null), '3 d')
 })

@@ -6,6 +6,7 @@ import { StatusMessage } from '../parts/basics.tsx'
 import { Placeholder } from '../parts/section.tsx'
 
 export const Lazy = lazyScript(() => import('../pages/lazy-pages.ts'))
+export const LazyQueues = lazyScript(() => import('../pages/lazy-queues.ts'))
 export const LazySchemas = lazyScript(() => import('../pages/lazy-schemas.ts'))
 export const LazyRecords = lazyScript(() => import('../pages/lazy-records.ts'))
 export const LazySites = lazyScript(() => import('../pages/lazy-sites.ts'))

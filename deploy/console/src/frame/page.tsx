@@ -6,7 +6,7 @@ import { Overview } from '../pages/overview.tsx'
 import { TopicPage } from '../pages/topic.tsx'
 import { Topics } from '../pages/topics.tsx'
 import { PageHead } from '../parts/basics.tsx'
-import { Lazy, LazySchemas, LazyTables } from './lazy.tsx'
+import { Lazy, LazyQueues, LazySchemas, LazyTables } from './lazy.tsx'
 import { PAGES } from './pages.ts'
 import { pageUrl, route } from './router.ts'
 
@@ -21,11 +21,11 @@ export function Page({ path }: { readonly path: readonly string[] }) {
       return item === undefined ? <Groups /> : <GroupPage key={item} group={item} />
     case 'queues':
       return (
-        <Lazy>
+        <LazyQueues>
           {({ Queues, QueuePage }) =>
             item === undefined ? <Queues /> : <QueuePage key={item} queue={item} tab={tab} />
           }
-        </Lazy>
+        </LazyQueues>
       )
     case 'tables':
       return (
