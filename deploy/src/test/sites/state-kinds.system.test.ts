@@ -18,7 +18,9 @@ async function age(history: History, backup: string): Promise<State> {
   const { cluster } = history
   for (const step of Object.values(STEPS)) await step(history)
   await endTransaction(history)
-  await cluster.run('backup', backup)
+  // A step may delete records that no run has saved.
+  const { stderr } = await cluster.run('backup', backup, '--allow-incomplete')
+  assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
   // A new coordinator redelivers the jobs that are in flight, so a restart makes the states comparable.
   await cluster.restart()
   return await eventually(async () => {
@@ -58,9 +60,9 @@ for (const seed of testSeedRange(1)) {
     await eventually(async () => assert.deepEqual(await observe(source), withoutDeduplicationIds(beforePromotion)))
 
     await age(history, backup)
-    await source.run('backup', 'verify', backup)
+    await source.run('backup', 'verify', backup, '--allow-incomplete')
     await using plain = await BackupTestCluster.start()
-    await plain.run('restore', backup)
+    await plain.run('restore', backup, '--allow-incomplete')
     await assertEqual(source, plain, observe)
 
     await plain.run('backup', directory.join('without-sites'))
