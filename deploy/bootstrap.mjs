@@ -2,7 +2,7 @@
 /**
  * Runs a task such as `test` or `build`. Requires only Node >= 18.12 and npm, so it works in a fresh clone.
  *
- * If the lockfile has changed, it installs the dependencies, which include Node 24. It then builds what has changed,
+ * If the lockfile has changed, it installs the dependencies, which include Node 26. It then builds what has changed,
  * and runs the task with that Node. It works without a terminal, as root, and offline once installed. It passes signals
  * to the task and returns the task's exit status. Plain JavaScript, as older versions of Node cannot run TypeScript.
  */
@@ -113,7 +113,7 @@ const node = packagedNode(NODE_PACKAGE) ?? process.execPath
 if (node === process.execPath && !isNodeNewEnough) {
   fail(
     `${NODE_PACKAGE} is not installed, and this Node is ${process.versions.node}`,
-    `install Node ${NODE_VERSION_MIN} or later (24 recommended)`,
+    `install Node ${NODE_VERSION_MIN} or later`,
   )
 }
 if (node.startsWith(join(root, 'node_modules'))) linkNode(node)

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 60
     # The scripts expect root on Debian 12. Some tests mount small disks and create network namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     strategy:
       fail-fast: false
@@ -57,6 +57,6 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm run build
       - run: node --conditions=typescript-source --test deploy/checks/packages/first-hour.long.test.ts

@@ -9,7 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { isStratalogError, messageOf, withResolvers } from '@stratalog/proto'
+import { isStratalogError, messageOf } from '@stratalog/proto'
 import { Broker } from './broker.ts'
 import { type ConfigInputs, loadConfig } from './config/load-config.ts'
 import type { PeerAddress } from './peer/peer-network.ts'
@@ -58,7 +58,7 @@ export async function withStoppedBroker<Result>(
   const config = isIdGiven
     ? given
     : loadConfig({ ...inputs, flags: { ...inputs.flags, 'broker.id': String(brokerId) } })
-  const created = withResolvers<ClusterRecovery>()
+  const created = Promise.withResolvers<ClusterRecovery>()
   const stopping = new AbortController()
   const logger = createLogger({ level: 'error', brokerId })
   const started = Broker.start(config, { logger, signal: stopping.signal, onRecoveryAvailable: created.resolve })

@@ -41,17 +41,8 @@ function callWithin<T>(scope: object, isFinished: () => boolean, work: () => T):
  */
 export function handlerCaller(scope: object): <T>(isFinished: () => boolean, work: () => T) => T {
   const origin = runInBackground(() => new AsyncResource('stratalog:run'))
-  // Before Node 24, `enterWith` changes the current resource, so each handler needs its own.
   return (isFinished, work) =>
-    origin.runInAsyncScope(() =>
-      new AsyncResource('stratalog:handler').runInAsyncScope(
-        callWithin<ReturnType<typeof work>>,
-        null,
-        scope,
-        isFinished,
-        work,
-      ),
-    )
+    origin.runInAsyncScope(callWithin<ReturnType<typeof work>>, null, scope, isFinished, work)
 }
 
 /** Wraps a hook so that calls made from it can be detected. */

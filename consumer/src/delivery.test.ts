@@ -311,7 +311,7 @@ describe('any mix of views, codecs and seeks', () => {
     const batch = fc.record({ count: fc.integer({ min: 1, max: 400 }), codec: fc.constantFrom(...codecs) })
     const read = fc.record({ view: fc.constantFrom('records', 'batches', 'seek'), count: fc.nat(300) })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(batch, { minLength: 1, maxLength: 6 }),
         fc.array(read, { maxLength: 8 }),
         async (batches, reads) => {

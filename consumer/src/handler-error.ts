@@ -54,7 +54,7 @@ export function isTimeout(thrown: unknown): boolean {
 
 function withCauses(thrown: unknown): unknown[] {
   const chain = [thrown]
-  for (let cause = propertyOf(thrown, 'cause'); cause !== undefined && cause !== null; ) {
+  for (let cause = propertyOf(thrown, 'cause'); cause !== undefined && cause !== null;) {
     if (chain.push(cause) === NESTED_COUNT_MAX) break
     cause = propertyOf(cause, 'cause')
   }

@@ -1,6 +1,6 @@
 /** Limits the time of handlers, for the `timeoutMs` option of consumers and queues. */
 import type { NumberRange } from '@stratalog/client'
-import { type StratalogError, withResolvers } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 
 /** 0 = no limit. */
 export const HANDLER_TIMEOUT_MS: NumberRange = { default: 0, min: 1, max: 2 ** 31 - 1 }
@@ -22,7 +22,7 @@ export class HandlerTimeouts {
     timeoutError: () => StratalogError,
     abort: (error: StratalogError) => void,
   ): Promise<unknown> {
-    const timeout = withResolvers<never>()
+    const timeout = Promise.withResolvers<never>()
     const timer = setTimeout(() => {
       const error = timeoutError()
       // Reject first, so that the timeout wins over the handler's reaction to its signal.

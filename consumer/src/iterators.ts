@@ -5,7 +5,6 @@
  * redelivered before the partition's other records.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
-import { isTraced } from '@stratalog/client'
 import { batchOf, ConsumerBatch } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
 import type { Delivery, PartitionCursor } from './delivery.ts'
@@ -18,14 +17,14 @@ export interface BatchTrace {
   result?: 'processed' | 'left'
 }
 
-const BATCH_CHANNEL = tracingChannel<unknown, BatchTrace>('stratalog:consumer:batch')
+const BATCH_CHANNEL = tracingChannel<BatchTrace, unknown>('stratalog:consumer:batch')
 
 /** Traces a batch from its delivery until the loop requests the next one or exits. */
 class BatchTracer<K, V> {
   #trace: BatchTrace | null = null
 
   traceNext(next: Promise<IteratorResult<ConsumerBatch<K, V>, undefined>>): typeof next {
-    if (!isTraced(BATCH_CHANNEL)) return next
+    if (!BATCH_CHANNEL.hasSubscribers) return next
     return next.then((result) => {
       if (result.done !== true) this.#begin({ batch: result.value })
       return result

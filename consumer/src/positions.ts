@@ -23,10 +23,7 @@ export type StartPosition = Position | { readonly offsets: OffsetsByPartition }
  * record at or after that time.
  */
 export type EndPosition =
-  | 'end'
-  | { readonly offset: number }
-  | { readonly timestamp: Instant }
-  | { readonly offsets: OffsetsByPartition }
+  'end' | { readonly offset: number } | { readonly timestamp: Instant } | { readonly offsets: OffsetsByPartition }
 
 /** A partition to read. If `offset` is set, it takes precedence over `from`. */
 export interface PartitionAssignment extends TopicPartition {

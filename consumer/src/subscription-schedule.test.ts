@@ -159,8 +159,8 @@ class Schedule {
 }
 
 describe('any order of events', () => {
-  it('loses, repeats and reorders nothing, and stays within its budget', () => {
-    fc.assert(
+  it('loses, repeats and reorders nothing, and stays within its budget', async () => {
+    await fc.assert(
       fc.property(
         fc.array(logArbitrary, { minLength: 1, maxLength: 3 }),
         fc.integer({ min: 1, max: 2_000 }),

@@ -6,11 +6,10 @@ import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP']
-const [major, minor] = process.versions.node.split('.').map(Number)
 const platform = process.platform === 'win32' ? 'win' : process.platform
 
-export const NODE_VERSION_MIN = '22.18'
-export const isNodeNewEnough = major > 22 || (major === 22 && minor >= 18)
+export const NODE_VERSION_MIN = 26
+export const isNodeNewEnough = Number.parseInt(process.versions.node, 10) >= NODE_VERSION_MIN
 /** The npm package that has Node for this platform. */
 export const NODE_PACKAGE = `node-${platform}-${process.arch}`
 

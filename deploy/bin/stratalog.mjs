@@ -37,7 +37,7 @@ if (main === undefined || !existsSync(main)) {
   if (node === null || (!isNodeNewEnough && node === realpathSync(process.execPath))) {
     reportNotRunnable(
       `Node ${process.versions.node} is too old`,
-      `use Node ${NODE_VERSION_MIN} or later, or run \`npm install node@24\` in this project (\`npm start\` in a checkout of Stratalog)`,
+      `use Node ${NODE_VERSION_MIN} or later, or run \`npm install node@${NODE_VERSION_MIN}\` in this project (\`npm start\` in a checkout of Stratalog)`,
     )
   } else {
     // The child runs this launcher too, so that it stops if this process is killed.

@@ -10,7 +10,7 @@ import { findPackageJSON, isBuiltin, SourceMap } from 'node:module'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Plugin, stop } from 'esbuild'
-import { bundle, NATIVE_USING, originalImportMeta, WORKSPACE_SPECIFIER } from '../packaging/bundle.mjs'
+import { bundle, originalImportMeta, WORKSPACE_SPECIFIER } from '../packaging/bundle.mjs'
 import { ROOT, readTree } from './tidy/source-tree.ts'
 
 /** The entry points of processes and threads that tests start often. */
@@ -67,8 +67,7 @@ async function bundleTests(outdir: string, paths: readonly string[]): Promise<Re
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node24',
-    supported: NATIVE_USING,
+    target: 'node26',
     sourcemap: 'external',
     sourcesContent: false,
     banner: { js: `const require = process.getBuiltinModule('node:module').createRequire(${JSON.stringify(outfile)})` },

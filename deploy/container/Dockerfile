@@ -2,8 +2,8 @@
 #
 #   docker build --file deploy/container/Dockerfile --tag stratalog .
 #
-# See docs/containers.md for how to run it. BASE is any image with Node 22.18 or later and npm.
-ARG BASE=node:24-bookworm-slim
+# See docs/containers.md for how to run it. BASE is any image with Node 26 or later and npm.
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /source

@@ -8,6 +8,4 @@ export interface BundleOptions {
 }
 export function bundle(options: BundleOptions): Promise<void>
 export function originalImportMeta(outdir: string): Plugin
-export function resetDisposalErrors(text: string): string
-export const NATIVE_USING: Readonly<Record<string, boolean>>
 export const WORKSPACE_SPECIFIER: RegExp

@@ -10,10 +10,6 @@ import { build } from 'esbuild'
 
 /** Matches import specifiers that are paths, or that name a package of this workspace. */
 export const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
-/** Keeps `using` declarations. Only sources have them, and those run on a Node version that supports them. */
-export const NATIVE_USING = { using: true }
-/** The call that ends a block with `using` declarations. Its last argument says whether the block has thrown. */
-const DISPOSAL_CALL = /(__callDispose\(_stack\d*, _error\d*, (_hasError\d*))\)/g
 
 /**
  * @param entryPoints maps each output name in `outdir` to the path of its source module.
@@ -28,8 +24,7 @@ export async function bundle({ entryPoints, outdir, conditions = [] }) {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node22',
-    supported: NATIVE_USING,
+    target: 'node26',
     logLevel: 'error',
     plugins: [externalPackages(), originalImportMeta(outdir)],
   })
@@ -79,12 +74,4 @@ function withOriginalImportMeta(text, path, outdir) {
     .replaceAll('import.meta.dirname', '$dirname($toPath($url))')
     .replaceAll('import.meta.resolve', '$resolve')
   return `${lines.join(';')};${rewritten}`
-}
-
-/**
- * Corrects esbuild's translation of `using`, which records an error in a variable of the enclosing function and never
- * clears it. In a loop that catches the error, every later iteration would throw it again.
- */
-export function resetDisposalErrors(text) {
-  return text.replace(DISPOSAL_CALL, '$1, $2 = false)')
 }

@@ -38,7 +38,7 @@ export async function buildCommonJs(packages) {
     format: 'cjs',
     platform: 'node',
     mainFields: ['module', 'main'],
-    target: 'node20.12',
+    target: 'node26',
     // Jest rejects `import()` unless Node runs with --experimental-vm-modules.
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': '$chunkUrl' },

@@ -8,7 +8,6 @@
 import { readFile } from 'node:fs/promises'
 import { join, posix, relative, sep } from 'node:path'
 import { build } from 'esbuild'
-import { resetDisposalErrors } from './bundle.mjs'
 import { withoutDocComments } from './doc-comments.mjs'
 import { DIST, entrySources, filesBelow, publicEntries, ROOT, relativeSpecifier, writeOutput } from './workspace.mjs'
 
@@ -36,12 +35,12 @@ export async function buildModules(packages) {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.12',
+    target: 'node26',
     logLevel: 'error',
     plugins: [workspaceImports(packages), packagedImportMeta(packages)],
   })
   for (const { path, text } of outputFiles)
-    writeOutput(relative(DIST, path), await withoutDocComments(resetDisposalErrors(restoreClassNames(text))))
+    writeOutput(relative(DIST, path), await withoutDocComments(restoreClassNames(text)))
   for (const program of programs) {
     const path = packagedPath(program.in)
     writeOutput(path, `export * from '${relativeSpecifier(path, `${program.out}.js`)}'\n`)

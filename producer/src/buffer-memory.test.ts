@@ -6,7 +6,7 @@ import { BufferMemory } from './buffer-memory.ts'
 test('space is granted in request order, never beyond the capacity, and is fully released', async () => {
   const step = fc.record({ bytes: fc.integer({ min: 0, max: 100 }), releases: fc.integer({ min: 0, max: 3 }) })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
       const memory = new BufferMemory(100)
       const granted: number[] = []
       const held: number[] = []

@@ -7,7 +7,6 @@
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { types } from 'node:util'
-import { isTraced } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { isPlainObject } from '@stratalog/proto/input-values'
 import { SendBatchCall } from './delivery.ts'
@@ -29,10 +28,10 @@ export interface SendTrace {
   error?: unknown
 }
 
-const CHANNEL = tracingChannel<unknown, SendTrace>('stratalog:producer:send')
+const CHANNEL = tracingChannel<SendTrace, unknown>('stratalog:producer:send')
 
 export function isSendTraced(): boolean {
-  return isTraced(CHANNEL)
+  return CHANNEL.hasSubscribers
 }
 
 export function traceSend<K, V, Result>(

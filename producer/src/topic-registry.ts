@@ -135,7 +135,7 @@ export class TopicRegistry {
   async #fetchMetadata(topic: TopicBuffer): Promise<void> {
     const { config } = this.#options
     let cause = new StratalogError('BROKER_NOT_AVAILABLE', 'no broker responded')
-    for (let failureCount = 0; topic.waiting.length > 0; ) {
+    for (let failureCount = 0; topic.waiting.length > 0;) {
       const deadlineMs = topic.waiting[0]!.record.acceptedMs + config.deliveryTimeoutMs
       const expiry = new AbortController()
       const cancelDeadline = startDeadline(deadlineMs - this.#options.now(), () => expiry.abort())

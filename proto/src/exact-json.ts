@@ -16,8 +16,6 @@ interface ExactJson {
 }
 
 const EXACT_JSON = JSON as unknown as ExactJson
-/** Whether this runtime can keep the text of a number: Node 22 and later. */
-export const SUPPORTS_RAW_JSON: boolean = typeof EXACT_JSON.rawJSON === 'function'
 /**
  * A quick test for numbers whose text might change when parsed and serialized, apart from long ones: a
  * fraction that ends in 0, an exponent, a negative zero, or a very small fraction.
@@ -35,7 +33,7 @@ const INT64_MIN = -(2n ** 63n)
 
 /** Whether the text has 16 digits or points in a row. It reads few of the characters, unlike a regular expression. */
 export function hasLongNumber(text: string): boolean {
-  for (let start = 0, at = LONG_NUMBER_CHARS - 1; at < text.length; ) {
+  for (let start = 0, at = LONG_NUMBER_CHARS - 1; at < text.length;) {
     const code = text.charCodeAt(at)
     if (code > 0x39 || (code < 0x30 && code !== 0x2e)) {
       start = at + 1
@@ -48,9 +46,7 @@ export function hasLongNumber(text: string): boolean {
 /** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
   const mayChange = /^\s*[-\d]/.test(text) || hasLongNumber(text) || MAY_CHANGE_PATTERN.test(text)
-  return SUPPORTS_RAW_JSON && mayChange && hasChangingNumber(text)
-    ? EXACT_JSON.parse(text, keepSourceText)
-    : JSON.parse(text)
+  return mayChange && hasChangingNumber(text) ? EXACT_JSON.parse(text, keepSourceText) : JSON.parse(text)
 }
 
 /**
@@ -71,15 +67,11 @@ function keepSourceText(_key: string, value: unknown, { source }: { readonly sou
   return EXACT_JSON.rawJSON(source)
 }
 
-/**
- * Like `JSON.parse`, but an integer beyond 2^53 becomes a bigint. Errors: SyntaxError; RangeError for such an integer if
- * the runtime cannot provide its digits.
- */
+/** Like `JSON.parse`, but an integer beyond 2^53 becomes a bigint. Errors: SyntaxError. */
 export function parseWithBigints(text: string): unknown {
   if (!hasLongNumber(text) || !LONG_INTEGER.test(text)) return JSON.parse(text)
   return EXACT_JSON.parse(text, (_key, value, context) => {
     if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
-    if (!SUPPORTS_RAW_JSON) throw new RangeError(`reading the JSON number ${value} exactly needs Node 22 or later`)
     return INTEGER.test(context.source!) ? BigInt(context.source!) : value
   })
 }
@@ -96,7 +88,7 @@ export function roundedNumber(before: string, after: string): string | null {
 
 /** Returns the source text of a number that `parseVerbatim` kept as text; null for any other value. */
 export function rawNumberText(value: unknown): string | null {
-  return SUPPORTS_RAW_JSON && EXACT_JSON.isRawJSON(value) ? (value as RawNumber).rawJSON : null
+  return EXACT_JSON.isRawJSON(value) ? (value as RawNumber).rawJSON : null
 }
 
 /** Returns the number as a 64-bit integer, or null if it is not one; `5.0` and `5e3` are integers. */

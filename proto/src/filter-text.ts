@@ -15,8 +15,7 @@ import { StratalogError } from './stratalog-error.ts'
 export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>='
 
 export type Subject =
-  | { readonly kind: 'key' | 'partition' | 'offset' }
-  | { readonly kind: 'header' | 'field'; readonly name: string }
+  { readonly kind: 'key' | 'partition' | 'offset' } | { readonly kind: 'header' | 'field'; readonly name: string }
 
 export interface Condition {
   readonly kind: 'condition'

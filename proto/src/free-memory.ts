@@ -1,16 +1,8 @@
 /** Frees buffers without waiting for the garbage collector, and makes the allocator retain freed memory for reuse. */
 
-/** `transfer` is part of ES2024, but the workspace compiles for ES2023. */
-interface TransferableBuffer extends ArrayBuffer {
-  transfer?(newByteLength: number): ArrayBuffer
-}
-
-/**
- * Frees the memory now, after which all views of it are empty. On Node 20 this does nothing, and the garbage collector
- * frees the memory later.
- */
+/** Frees the memory now, after which all views of it are empty. */
 export function releaseArrayBuffer(buffer: ArrayBufferLike): void {
-  if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
+  if (buffer instanceof ArrayBuffer) buffer.transfer(0)
 }
 
 /**

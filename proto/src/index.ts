@@ -119,4 +119,3 @@ export {
 } from './table-types.ts'
 export { unitHint } from './timestamp-unit.ts'
 export { VERSION } from './version.ts'
-export { type Resolvers, withResolvers } from './with-resolvers.ts'

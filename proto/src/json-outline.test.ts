@@ -52,9 +52,9 @@ function isJson(text: string): boolean {
   }
 }
 
-test('it accepts exactly the texts that JSON.parse accepts', () => {
+test('it accepts exactly the texts that JSON.parse accepts', async () => {
   const inserted = fc.constantFrom('', ...'{}[],:"\\-+.e0u \n\u0000tx')
-  fc.assert(
+  await fc.assert(
     fc.property(valueFor(3), fc.nat(), fc.nat(2), inserted, (valid, position, removedCount, insertion) => {
       const at = position % (valid.length + 1)
       for (const text of [valid, valid.slice(0, at), valid.slice(0, at) + insertion + valid.slice(at + removedCount)])
@@ -64,8 +64,8 @@ test('it accepts exactly the texts that JSON.parse accepts', () => {
   )
 })
 
-test('the members of a plain object have the values and texts of the parsed object', () => {
-  fc.assert(
+test('the members of a plain object have the values and texts of the parsed object', async () => {
+  await fc.assert(
     fc.property(objectOf(valueFor(2)), (text) => {
       assert.ok(outline.scan(Buffer.from(text)))
       if (!outline.isPlainObject) return
@@ -93,7 +93,7 @@ test('an object with a repeated name at any depth, or with very many levels or n
   }
 })
 
-test('long numbers are found at any position', () => {
+test('long numbers are found at any position', async () => {
   const pieces = fc.array(fc.constantFrom('1', '.', '12345', '1234567890', 'x', ','), { maxLength: 20 })
-  fc.assert(fc.property(pieces, (each) => hasLongNumber(each.join('')) === /[\d.]{16}/.test(each.join(''))))
+  await fc.assert(fc.property(pieces, (each) => hasLongNumber(each.join('')) === /[\d.]{16}/.test(each.join(''))))
 })

@@ -253,7 +253,7 @@ export class JsonOutline {
       if (byte < 0x20) return ~at
       const letter = bytes[++at] ?? 0
       if (ESCAPES[letter] === 0) return ~at
-      if (letter === 0x75) for (const end = at + 4; at < end; ) if (!IS_HEX[bytes[++at] ?? 0]) return ~at
+      if (letter === 0x75) for (const end = at + 4; at < end;) if (!IS_HEX[bytes[++at] ?? 0]) return ~at
       this.#flags |= ESCAPES[letter]!
     }
     return ~bytes.length

@@ -15,8 +15,8 @@ test("murmur2 gives the values of Kafka's own test (UtilsTest.testMurmur2)", () 
   for (const [text, hash] of vectors) assert.equal(murmur2(Buffer.from(text)), hash, text)
 })
 
-test('a key always maps to the same valid partition', () => {
-  fc.assert(
+test('a key always maps to the same valid partition', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.integer({ min: 1, max: 10_000 }), (key, partitionCount) => {
       const partition = partitionForKey(key, partitionCount)
       assert.ok(Number.isInteger(partition) && partition >= 0 && partition < partitionCount)

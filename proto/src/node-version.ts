@@ -2,14 +2,12 @@
  * Rejects a Node version that is too old, before a missing function causes an obscure error. Loaded before everything
  * else.
  */
-const MIN_NODE_VERSION = [20, 12] as const
+const NODE_MAJOR_MIN = 26
 
-export function checkNodeVersion(version: string): void {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  if (major > MIN_NODE_VERSION[0] || (major === MIN_NODE_VERSION[0] && minor >= MIN_NODE_VERSION[1])) return
-  throw new Error(
-    `Node ${version} is too old for Stratalog: it needs Node ${MIN_NODE_VERSION.join('.')} or later (22.18 or 24 recommended)`,
-  )
+/** Deno and Bun report the Node version that they imitate, which says little about their features. */
+export function checkNodeVersion({ node, deno, bun }: Readonly<Record<string, string | undefined>>): void {
+  if (deno !== undefined || bun !== undefined || Number.parseInt(node ?? '', 10) >= NODE_MAJOR_MIN) return
+  throw new Error(`Node ${node} is too old for Stratalog: it needs Node ${NODE_MAJOR_MIN} or later`)
 }
 
-checkNodeVersion(process.versions.node)
+checkNodeVersion(process.versions)

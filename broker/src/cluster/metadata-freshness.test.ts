@@ -109,7 +109,7 @@ test('a broker that serves has applied every change that is older than the limit
     ms: fc.nat(LIMIT_MS / 2),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 20 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 10, maxLength: 20 }), async (steps) => {
       const scene = new Scene()
       const committedAtMs: number[] = []
       for (const { reachable, commits, appliesCount, isPaused, ms } of steps) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
@@ -11,7 +11,7 @@ import { MemoryStore } from '../testing/disk/memory-store.ts'
 async function holding(topic: string) {
   const fileSystem = new FakeFileSystem()
   const core = await BrokerCore.start({ fileSystem, store: new MemoryStore(), clock: new ManualClock() })
-  const { promise, resolve: release } = withResolvers<void>()
+  const { promise, resolve: release } = Promise.withResolvers<void>()
   const exists = fileSystem.exists.bind(fileSystem)
   fileSystem.exists = async (path) => {
     if (path.includes(`/${topic}-`)) await promise

@@ -2,7 +2,6 @@
  * Waits at startup until the broker has applied the metadata log up to its own registration. Only then does it know
  * which replicas to hold. Other brokers must send the log, so the wait lasts as long as they are unreachable.
  */
-import { withResolvers } from '@stratalog/proto'
 import { withAbort } from '@stratalog/proto/waiting'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
@@ -45,7 +44,7 @@ export async function catchUpAtStart(
 ): Promise<Outcome> {
   const { metadataOffset: registeredAt } = registration
   const text = 'waiting for the metadata of the cluster: its controllers must reach this broker at its peer address'
-  const { promise, resolve, reject } = withResolvers<Outcome>()
+  const { promise, resolve, reject } = Promise.withResolvers<Outcome>()
   let stalled = { appliedEnd: metadataLog.image.metadataOffset, count: 0 }
   const stopWarning = clock.every(WARNING_INTERVAL_MS, () => {
     const appliedEnd = metadataLog.image.metadataOffset

@@ -16,7 +16,7 @@ const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)
 /** Parses a comma-separated list of rules. Errors: RangeError, which quotes the invalid rule. */
 export function parseNameRules(text: string): readonly NameRule[] {
   const rules: NameRule[] = []
-  for (let position = 0; position < text.length; ) {
+  for (let position = 0; position < text.length;) {
     RULE.lastIndex = position
     const match = RULE.exec(text)
     if (match === null) {

@@ -80,8 +80,8 @@ test('a +/- change edits the current list, and a plain list replaces it', () => 
   assert.equal(applyRevocationText('serial:1', 'serial:2,serial:02'), 'serial:2')
 })
 
-test('any common name survives formatting and parsing', () => {
-  fc.assert(
+test('any common name survives formatting and parsing', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, unit: 'grapheme' }), fc.nat(), (commonName, notBeforeS) => {
       const revocation = { kind: 'name', commonName, issuer: CERTIFICATE.issuer, notBeforeS } as const
       assert.deepEqual(parseRevocation(formatRevocation(revocation)), revocation)

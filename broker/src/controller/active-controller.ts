@@ -14,7 +14,7 @@
  * Commands that cannot depend on each other's results share a batch.
  */
 
-import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
+import { invariant, StratalogError } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -121,7 +121,7 @@ export class ActiveController {
         new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`),
       )
     }
-    const { promise, resolve, reject } = withResolvers<ControllerResponse>()
+    const { promise, resolve, reject } = Promise.withResolvers<ControllerResponse>()
     const queued: QueuedCommand = { ...command, resolve, reject }
     const cancelDeadline = clock.schedule(command.timeoutMs, () => {
       this.#queue = this.#queue.filter((other) => other !== queued)

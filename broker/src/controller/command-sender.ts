@@ -5,7 +5,7 @@
  * the replicas of the affected topic. If the deadline passes while the replicas are being opened, it still succeeds.
  */
 
-import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import { isCutOffStandby } from '../metadata/sites.ts'
@@ -67,7 +67,7 @@ export class CommandSender {
    */
   async send(command: PendingCommand): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
-    const { promise, resolve, reject } = withResolvers<ControllerResponse>()
+    const { promise, resolve, reject } = Promise.withResolvers<ControllerResponse>()
     this.#aborts.add(reject)
     this.#sendWithRetries(command).then(resolve, reject)
     try {
@@ -145,7 +145,7 @@ export class CommandSender {
    */
   async #waitUntilApplied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
     const { metadataLog, clock } = this.#options
-    const { promise, resolve, reject } = withResolvers<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     const cancel = clock.schedule(Math.max(1, remainingMs), () => {
       // Succeed even if the replicas are not open yet, because opening thousands of them takes time. The change is
       // committed, and clients can query which partitions have leaders.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isStratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
@@ -220,7 +220,7 @@ test('a command that times out while it waits for leader reports never takes eff
   const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   const controller = cluster.controller(2)
   const before = controller.image.brokers.get(3)
-  const reports = withResolvers<void>()
+  const reports = Promise.withResolvers<void>()
   cluster.refreshLeaderReports = () => reports.promise
   const wiped = { ...registrationOf(3), directoryId: 'wiped' }
   await assert.rejects(cluster.runUntilSettled(controller.registerBroker(wiped, FEATURE_LEVEL_MAX), 1000), {

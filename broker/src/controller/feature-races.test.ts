@@ -101,9 +101,9 @@ const step = fc.oneof(
   },
 )
 
-test('property: despite concurrent starts and registrations, every broker supports the active level', () => {
+test('property: despite concurrent starts and registrations, every broker supports the active level', async () => {
   let raisedCount = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const all = new Brokers()
       for (const each of steps) {

@@ -194,7 +194,7 @@ test('an upgrade is forwarded, and can be validated first', async () => {
   assert.deepEqual(cluster.node(1).failures, [])
 })
 
-test('property: arbitrary bytes decode to a request or fail with INVALID_REQUEST', () => {
+test('property: arbitrary bytes decode to a request or fail with INVALID_REQUEST', async () => {
   const request = {
     commandId: 'c',
     command: { type: 'barrier' },
@@ -209,7 +209,7 @@ test('property: arbitrary bytes decode to a request or fail with INVALID_REQUEST
     bytes[at] = byte
     return bytes
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.uint8Array(),
@@ -229,9 +229,9 @@ test('property: arbitrary bytes decode to a request or fail with INVALID_REQUEST
 
 test('property: under lost requests, lost responses and leader changes, every command takes effect once or is refused', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.constantFrom(1, 2, 3), fc.nat(3), fc.nat(5)), { minLength: 1, maxLength: 12 }),
-      fc.infiniteStream(fc.constantFrom(null, null, 'lost' as const, 'answer-lost' as const)),
+      fc.iterator(fc.constantFrom(null, null, 'lost' as const, 'answer-lost' as const)),
       async (steps, faults) => {
         const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
         const created: string[] = []

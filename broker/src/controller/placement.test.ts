@@ -50,8 +50,8 @@ const shape = fc.record({
   partitionCount: fc.integer({ min: 1, max: 40 }),
 })
 
-test('property: replicas are on different brokers, and in as many racks as there are', () => {
-  fc.assert(
+test('property: replicas are on different brokers, and in as many racks as there are', async () => {
+  await fc.assert(
     fc.property(shape, ({ rackSizes, replicationFactor, partitionCount }) => {
       const racks = rackSizes.flatMap((size, i) => Array.from({ length: size }, () => `rack-${i}`))
       const image = imageOf(racks)
@@ -65,8 +65,8 @@ test('property: replicas are on different brokers, and in as many racks as there
   )
 })
 
-test('property: without racks, replicas and preferred leaders differ by at most one, within each topic and overall', () => {
-  fc.assert(
+test('property: without racks, replicas and preferred leaders differ by at most one, within each topic and overall', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 7 }),
       fc.array(fc.tuple(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 4 })), {
@@ -98,8 +98,8 @@ test('property: without racks, replicas and preferred leaders differ by at most 
   )
 })
 
-test('property: racks of the same size are balanced', () => {
-  fc.assert(
+test('property: racks of the same size are balanced', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 4 }),
       fc.integer({ min: 1, max: 3 }),
@@ -123,8 +123,8 @@ test('a broker that has just joined does not get all of a new topic', () => {
   assert.deepEqual(new ReplicaPlacer(image, acceptsNewReplicas).place(1), [3])
 })
 
-test('property: the same image gives the same placement', () => {
-  fc.assert(
+test('property: the same image gives the same placement', async () => {
+  await fc.assert(
     fc.property(shape, ({ rackSizes, replicationFactor, partitionCount }) => {
       const image = imageOf(rackSizes.map((_, i) => `rack-${i}`))
       const factor = Math.min(replicationFactor, rackSizes.length)

@@ -9,7 +9,7 @@
  * After a batch fails, nothing more is appended and all waiting requests fail with its error. This class applies no
  * backpressure, so the caller must keep {@link pendingBytes} bounded.
  */
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { estimateRecordBytes, RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -176,7 +176,7 @@ export class RecordAppender<Record> {
 }
 
 function createBatch(): OpenBatch {
-  const { promise, resolve, reject } = withResolvers<void>()
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   // Avoids an unhandled rejection, because no request awaits the records that a timer produces.
   promise.catch(() => undefined)
   return {

@@ -125,7 +125,7 @@ export class IndexRows {
       return decodeNumbers(row)
     }
     let page = 0
-    for (let high = pageCount; page < high; ) {
+    for (let high = pageCount; page < high;) {
       const middle = (page + high) >>> 1
       if ((await pageAt(middle)).at(-1)! < from) page = middle + 1
       else high = middle

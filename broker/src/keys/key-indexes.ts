@@ -215,7 +215,7 @@ async function storedPrefixes(store: KeyIndexStore): Promise<Set<string>> {
     return null
   }
   const prefixes = new Set<string>()
-  for (let key = await firstKeyFrom('0'); key !== null; ) {
+  for (let key = await firstKeyFrom('0'); key !== null;) {
     const prefix = key.slice(0, key.indexOf('/') + 1)
     prefixes.add(prefix)
     key = await firstKeyFrom(keysWithPrefix(prefix).to)

@@ -44,7 +44,7 @@ export class KeyReads {
     const { path } = this.#index
     const { cache } = this.#context
     // Compaction can replace a record before it is read, so a missing one counts only if it is still the last.
-    for (let missingOffset = -1; ; ) {
+    for (let missingOffset = -1; ;) {
       path.assertLeading(leaderEpoch)
       const proposed = path.proposed.lastOf(fingerprint)
       const isPlain = proposed !== null && !proposed.isTransactional

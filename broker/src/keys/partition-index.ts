@@ -225,7 +225,7 @@ export class PartitionIndex {
 
   async #maintain(store: KeyIndexStore, signal: AbortSignal): Promise<void> {
     const { clock, verifications } = this.#context
-    for (let verifiedMs = clock.monotonicMs(); ; ) {
+    for (let verifiedMs = clock.monotonicMs(); ;) {
       await this.#until(() => false, GARBAGE_CHECK_INTERVAL_MS, signal)
       signal.throwIfAborted()
       const { rows } = this
@@ -271,7 +271,7 @@ export class PartitionIndex {
       signal,
       onApplied,
     }
-    for (const endOffset = partition.lastStableOffset; rows.checkpoint.appliedEnd < endOffset; ) {
+    for (const endOffset = partition.lastStableOffset; rows.checkpoint.appliedEnd < endOffset;) {
       const { appliedEnd } = rows.checkpoint
       await this.#retrying(async () => {
         if (endOffset - appliedEnd > SMALL_LAG && !hasDiskSpace())

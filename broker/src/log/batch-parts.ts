@@ -17,7 +17,7 @@ export class BatchParts {
   async recordsPositionOf({ lastOffset, crc }: BatchHeader): Promise<number | null> {
     const segment = this.#segmentAt(lastOffset)
     const bytes = Buffer.alloc(RECORD_BATCH_OVERHEAD_BYTES)
-    for (let { position } = await segment.locate(toOffset(lastOffset)); position < segment.sizeBytes; ) {
+    for (let { position } = await segment.locate(toOffset(lastOffset)); position < segment.sizeBytes;) {
       await this.readAt(lastOffset, position, bytes)
       const found = readBatchHeader(bytes, 0)
       if (found.lastOffset >= lastOffset) return found.crc === crc ? position + bytes.length : null

@@ -15,7 +15,7 @@ const batches = fc.array(
 )
 
 test('the greatest timestamp is that of a data record below the end, ignoring control batches', async () => {
-  const property = fc.asyncProperty(batches, fc.nat(40), async (specs, flushedCount) => {
+  const property = fc.property(batches, fc.nat(40), async (specs, flushedCount) => {
     const log = await (await logFixture()).open({ segmentBytesMax: 1500, indexIntervalBytes: 100 })
     const expected = new Map([[0, -1]])
     let greatest = -1

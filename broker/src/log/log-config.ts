@@ -3,12 +3,7 @@ import { isCompacted, type PartitionConfig } from '../config/partition-config.ts
 
 /** The settings that a topic can change. */
 type TopicSetting =
-  | 'segmentBytesMax'
-  | 'segmentMaxAgeMs'
-  | 'indexIntervalBytes'
-  | 'retentionMs'
-  | 'retentionBytes'
-  | 'flushPolicy'
+  'segmentBytesMax' | 'segmentMaxAgeMs' | 'indexIntervalBytes' | 'retentionMs' | 'retentionBytes' | 'flushPolicy'
 
 /** All settings may change while the log is open. */
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {

@@ -228,7 +228,7 @@ export class LogReader {
     maxBytes: number,
     options?: ReadOptions,
   ): AsyncGenerator<ReadResult, void> {
-    for (let next = from; next < endOffset; ) {
+    for (let next = from; next < endOffset;) {
       const found = await this.read(next, endOffset, maxBytes, options)
       if (found.chunks.length === 0) return
       yield found

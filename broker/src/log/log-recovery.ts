@@ -466,7 +466,7 @@ function liesBeyond({ segmentBaseOffset, position }: JournaledEnd, { baseOffset,
 /** Writes the same bytes in place. */
 async function rewrite(file: FileHandle, from: number, to: number): Promise<void> {
   const buffer = Buffer.allocUnsafe(Math.min(REWRITE_BYTES, to - from))
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const readBytes = await file.read(buffer.subarray(0, Math.min(buffer.length, to - at)), at)
     invariant(readBytes > 0, 'the scanned file has become shorter')
     await file.write([buffer.subarray(0, readBytes)], at)

@@ -180,7 +180,7 @@ class SegmentScrub {
     if (headerFault !== null) throw this.#corruption(headerFault)
     const header = Buffer.from(buffer.subarray(0, RECORD_BATCH_OVERHEAD_BYTES))
     let crc = crc32c(buffer, ATTRIBUTES_POSITION, filledBytes)
-    for (let checkedBytes = filledBytes; checkedBytes < sizeBytes; ) {
+    for (let checkedBytes = filledBytes; checkedBytes < sizeBytes;) {
       const piece = buffer.subarray(0, Math.min(buffer.length, sizeBytes - checkedBytes))
       const readBytes = await file.read(piece, this.#position + checkedBytes)
       if (readBytes < piece.length) throw this.#corruption('the file ends early')

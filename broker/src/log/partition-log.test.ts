@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { toOffset, withResolvers } from '@stratalog/proto'
+import { toOffset } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
@@ -251,8 +251,8 @@ for (const [readIndex, file] of ['index', 'segment'].entries()) {
       written.append([dataBatch({ baseOffset: offset, timestamp: 100 + offset, valueBytes: 150 })])
     await written.close()
     const log = await open(config)
-    const gate = withResolvers<void>()
-    const reading = withResolvers<void>()
+    const gate = Promise.withResolvers<void>()
+    const reading = Promise.withResolvers<void>()
     let readCount = 0
     fileSystem.injectLatency = (operation) => {
       if (operation !== 'read' || readCount++ !== readIndex) return null

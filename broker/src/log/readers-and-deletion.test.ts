@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type Offset, toOffset, withResolvers } from '@stratalog/proto'
+import { type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { completes, temporaryDirectory } from '@stratalog/test-support'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
@@ -104,7 +104,7 @@ test('writes go on while the files of trimmed segments are deleted, and a close 
   const log = await open({ segmentBytesMax: 200 })
   appendBatches(log, 3)
   await log.flush()
-  const held = withResolvers<void>()
+  const held = Promise.withResolvers<void>()
   const remove = fileSystem.remove.bind(fileSystem)
   fileSystem.remove = (path) => (path === LOG_FILE ? held.promise.then(() => remove(path)) : remove(path))
   const trimmed = log.deleteTo(toOffset(2))

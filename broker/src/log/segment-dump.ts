@@ -189,7 +189,7 @@ class LogDump {
     const { path } = this.#file
     const { synced, isLast } = this.#options
     const bytes = segmentBytes(this.#file, await this.#file.size())
-    for (let start = 0; start < bytes.sizeBytes; ) {
+    for (let start = 0; start < bytes.sizeBytes;) {
       const { position, reason } = yield* this.#batches(start, bytes)
       if (reason === null) break
       const corruption = await findCorruption(bytes, position, this.#expectedOffset)

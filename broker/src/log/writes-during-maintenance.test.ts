@@ -1,7 +1,7 @@
 /** Rolls, checkpoints and retention delay no acknowledgement, and a crash during them loses none. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { toOffset, withResolvers } from '@stratalog/proto'
+import { toOffset } from '@stratalog/proto'
 import { completes } from '@stratalog/test-support'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
@@ -48,7 +48,7 @@ for (const [name, [config, begin]] of Object.entries(CASES)) {
     await append(log, 10)
     await log.roll()
     await append(log, 5)
-    const hanging = withResolvers<void>()
+    const hanging = Promise.withResolvers<void>()
     fileSystem.writeFileAtomic = () => {
       hanging.resolve()
       return new Promise(() => undefined)
@@ -57,7 +57,7 @@ for (const [name, [config, begin]] of Object.entries(CASES)) {
     await hanging.promise
     await append(log, 5)
     const buffer = Buffer.alloc(4096)
-    for (let step = await log.scrub(null, buffer); step.next !== null; ) step = await log.scrub(step.next, buffer)
+    for (let step = await log.scrub(null, buffer); step.next !== null;) step = await log.scrub(step.next, buffer)
     const recovered = await open(fileSystem.crash({ keep: 'none' }), config)
     assert.equal(recovered.logEndOffset, log.logEndOffset)
     assert.ok((await readAll(recovered)).length >= 1000 * (log.logEndOffset - 10))

@@ -39,7 +39,7 @@ export async function* readMetadataFiles(fileSystem: FileSystem, directory: stri
 async function* readSegment(file: FileHandle): AsyncGenerator<MetadataBatch> {
   const fileBytes = await file.size()
   const headerBytes = Buffer.alloc(RECORD_BATCH_OVERHEAD_BYTES)
-  for (let position = 0; position < fileBytes; ) {
+  for (let position = 0; position < fileBytes;) {
     await file.read(headerBytes, position)
     const header = nextBatch(headerBytes, 0, fileBytes - position)
     if (header === null || typeof header === 'string') return

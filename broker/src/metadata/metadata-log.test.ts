@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { settled } from '@stratalog/test-support/manual-clock'
 import type { KeyRange, KeyValueStore, StoreOperation } from '../storage/key-value-store.ts'
@@ -219,7 +219,7 @@ test('changes are applied while a subscriber is still starting', async () => {
   log.commit()
   const { metadataLog } = await follow(log, new MemoryStore(), false)
   await metadataLog.whenApplied(log.committedEnd)
-  const [starting, started] = [withResolvers<void>(), withResolvers<void>()]
+  const [starting, started] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const start = (): Promise<void> => {
     starting.resolve()
     return started.promise
@@ -240,7 +240,7 @@ test('changes are applied while a subscriber is still starting', async () => {
 test('a change that fails to apply fails the metadata log, and a slow one does not block it', async () => {
   const log = new MemoryLogCluster()
   const { metadataLog, failures } = await follow(log, new MemoryStore(), false)
-  const { promise, reject } = withResolvers<void>()
+  const { promise, reject } = Promise.withResolvers<void>()
   await metadataLog.subscribe({ ...following(() => undefined), apply: () => promise })
   fill(log)
   await metadataLog.whenApplied(log.committedEnd)

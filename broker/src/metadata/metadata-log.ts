@@ -197,7 +197,7 @@ export class MetadataLog implements ReplicatedState {
   /** Reads the whole log, because the image does not show which topics have gained partitions. */
   async grownTopicIds(): Promise<string[]> {
     const topicIds = new Set<string>()
-    for (let offset = 0; offset < this.appliedEnd; ) {
+    for (let offset = 0; offset < this.appliedEnd;) {
       const { chunks, nextOffset } = await this.readRaw(offset, 1024 * 1024)
       const records = chunks.flatMap((chunk) => [...decodeBatches(chunk)]).flatMap((batch) => [...decodeRecords(batch)])
       for (const record of records) if (record.type === 'partitions-added') topicIds.add(record.topicId)

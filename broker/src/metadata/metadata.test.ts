@@ -160,8 +160,8 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
 
 const scripts = fc.tuple(fc.array(scripted, { maxLength: 60 }), fc.nat(3))
 
-test('property: records round-trip, and replaying them singly or together gives the same image', () => {
-  fc.assert(
+test('property: records round-trip, and replaying them singly or together gives the same image', async () => {
+  await fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       const decided = recordsOf(script, upSeed)
       const again = decided.map((records) =>
@@ -175,8 +175,8 @@ test('property: records round-trip, and replaying them singly or together gives 
   )
 })
 
-test('property: the node id of a lost replica is never reused', () => {
-  fc.assert(
+test('property: the node id of a lost replica is never reused', async () => {
+  await fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       const gone = new Set<string>()
       let current = new Set<string>()
@@ -193,8 +193,8 @@ test('property: the node id of a lost replica is never reused', () => {
   )
 })
 
-test('property: replicas are always on distinct existing brokers, and commands are idempotent', () => {
-  fc.assert(
+test('property: replicas are always on distinct existing brokers, and commands are idempotent', async () => {
+  await fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       let image = FOUNDED
       for (const records of recordsOf(script, upSeed)) {
@@ -230,7 +230,7 @@ test('property: replicas are always on distinct existing brokers, and commands a
 
 test('property: the image round-trips through the store, also after a power loss', async () => {
   await fc.assert(
-    fc.asyncProperty(scripts, async ([script, upSeed]) => {
+    fc.property(scripts, async ([script, upSeed]) => {
       const disk = new MemoryStore()
       const store = new MetadataStore(disk)
       let image = FOUNDED
@@ -282,8 +282,8 @@ test('records of a newer release and corrupt bytes are rejected', () => {
   refused(Buffer.alloc(0), 'METADATA_CORRUPT')
 })
 
-test('property: arbitrary bytes decode to a record or throw a MetadataError', () => {
-  fc.assert(
+test('property: arbitrary bytes decode to a record or throw a MetadataError', async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.uint8Array(),

@@ -7,7 +7,7 @@ import type { MetadataImage, TopicImage } from './metadata-image.ts'
  */
 export function ancestorNames({ topicsByName, topicsById, retainedTopics }: MetadataImage, name: string): string[] {
   const names = new Set<string>()
-  for (let topic: TopicImage | undefined = topicsByName.get(name); topic !== undefined; ) {
+  for (let topic: TopicImage | undefined = topicsByName.get(name); topic !== undefined;) {
     const { originalName, origin }: TopicImage = topic
     for (const each of [topic.name, originalName, origin?.directoryName]) if (each !== undefined) names.add(each)
     topic = origin && (topicsById.get(origin.topicId) ?? retainedTopics.get(origin.topicId)?.topic)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
 import { completes } from '@stratalog/test-support'
 import { keyedClientBatch } from '../testing/client-batches.ts'
 import { decompressInline, withDecompressed } from './batch-decompression.ts'
@@ -18,7 +17,7 @@ for (const codec of ['gzip', 'lz4', 'snappy', 'zstd'] as const) {
 }
 
 test('ordinary batches are decompressed concurrently, and one that expands greatly waits for them', async () => {
-  const held = withResolvers<void>()
+  const held = Promise.withResolvers<void>()
   const order: string[] = []
   const first = withDecompressed(batchOf(500_000), () => held.promise.then(() => order.push('first')))
   await completes(

@@ -74,7 +74,7 @@ async function openAndRead(
   for (;;) {
     try {
       log ??= await fixture.open(config)
-      for (let offset = toOffset(0); offset < log.logEndOffset; )
+      for (let offset = toOffset(0); offset < log.logEndOffset;)
         offset = (await log.read(offset, log.logEndOffset, 1)).nextOffset
       assert.equal(log.logEndOffset, 18)
       return 'repaired'

@@ -121,7 +121,7 @@ export class ColdPath {
     // The bucket is read forwards only, so the search goes back in steps of growing size.
     for (let end = offset, step = 1; end > log.readableFrom; end -= step, step *= 2) {
       let recordsEnd: number | null = null
-      for (let from = Math.max(log.readableFrom, end - step); from < end; ) {
+      for (let from = Math.max(log.readableFrom, end - step); from < end;) {
         const read = await this.read(from, 1, {})
         const batch = read?.chunks[0]
         if (read === null || batch === undefined || baseOffsetOf(batch, 0) >= offset) break

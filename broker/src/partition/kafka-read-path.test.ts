@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Offset, toOffset, withResolvers } from '@stratalog/proto'
+import { type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, filterBatch, iterateBatches, lastOffsetOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
@@ -50,41 +50,36 @@ test('property: a reader gets every batch with records once, nothing else, and a
   const kinds = fc.constantFrom<Kind>('data', 'data', 'control', 'emptied')
   const tailBytes = fc.constantFrom(0, 300, 1e6)
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(kinds, { maxLength: 20 }),
-      fc.integer({ min: 1, max: 600 }),
-      tailBytes,
-      async (...args) => {
-        const [plan, maxBytes] = args
-        const log = await logOf(plan, args[2])
-        const pool = new BufferPool({ clock: new ManualClock() })
-        const expected: number[] = []
-        let offset = 0
-        for (const kind of plan) {
-          if (kind === 'data') expected.push(offset)
-          offset += kind === 'control' ? 1 : 2
-        }
-        const seen: number[] = []
-        let next: Offset = toOffset(0)
-        for (;;) {
-          const memory = new PooledMemory(pool)
-          const read = await readRecordBatches(log, next, log.logEndOffset, maxBytes, { memory })
-          for (const chunk of read.chunks) {
-            for (const { position, header } of iterateBatches(chunk)) {
-              assert.ok(header.recordCount > 0 && !header.control)
-              seen.push(baseOffsetOf(chunk, position))
-            }
+    fc.property(fc.array(kinds, { maxLength: 20 }), fc.integer({ min: 1, max: 600 }), tailBytes, async (...args) => {
+      const [plan, maxBytes] = args
+      const log = await logOf(plan, args[2])
+      const pool = new BufferPool({ clock: new ManualClock() })
+      const expected: number[] = []
+      let offset = 0
+      for (const kind of plan) {
+        if (kind === 'data') expected.push(offset)
+        offset += kind === 'control' ? 1 : 2
+      }
+      const seen: number[] = []
+      let next: Offset = toOffset(0)
+      for (;;) {
+        const memory = new PooledMemory(pool)
+        const read = await readRecordBatches(log, next, log.logEndOffset, maxBytes, { memory })
+        for (const chunk of read.chunks) {
+          for (const { position, header } of iterateBatches(chunk)) {
+            assert.ok(header.recordCount > 0 && !header.control)
+            seen.push(baseOffsetOf(chunk, position))
           }
-          // The next read reuses this memory, which still has the old content.
-          memory.release()
-          if (read.chunks.length === 0) break
-          assert.ok(read.nextOffset > next)
-          next = toOffset(read.nextOffset)
         }
-        assert.deepEqual(seen, expected)
-        await log.close()
-      },
-    ),
+        // The next read reuses this memory, which still has the old content.
+        memory.release()
+        if (read.chunks.length === 0) break
+        assert.ok(read.nextOffset > next)
+        next = toOffset(read.nextOffset)
+      }
+      assert.deepEqual(seen, expected)
+      await log.close()
+    }),
     { numRuns: 60 },
   )
 })
@@ -118,7 +113,7 @@ test('the end of an epoch is found although the records after it are deleted dur
   const leader = await handOver(set)
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`b${i}`))
   const { lookups } = set.host(set.leaderId!).environment!
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   for (let i = 0; i < CONCURRENT_LOOKUPS_MAX; i++) void lookups.run(() => gate.promise)
   const epochEnd = leader.records.endOfEpoch(firstEpoch)
   const deletion = leader.deleteRecords(4)

@@ -73,8 +73,8 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 200 },
 )
 
-test('property: each waiter completes once, in order unless timed out, not before its offset nor after its deadline', () => {
-  fc.assert(
+test('property: each waiter completes once, in order unless timed out, not before its offset nor after its deadline', async () => {
+  await fc.assert(
     fc.property(steps, (script) => {
       const waiters = newWaiters()
       const calls: { id: number; at: string }[] = []

@@ -30,7 +30,7 @@ function compact(partition: Partition, replicatedEnd: number): Promise<unknown> 
 async function stateOf(partition: Partition): Promise<{ values: Record<string, string>; recordCount: number }> {
   const values = new Map<string, string>()
   let recordCount = 0
-  for (let next = 0; next < partition.lastStableOffset; ) {
+  for (let next = 0; next < partition.lastStableOffset;) {
     const read = await partition.readCommitted(next, 5_000)
     for (const { position } of iterateBatches(read.bytes ?? Buffer.alloc(0))) {
       for (const { key, value } of decodeBatchSync(read.bytes!, position)) {

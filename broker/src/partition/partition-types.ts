@@ -180,8 +180,7 @@ export interface PartitionSpec {
 }
 
 export type PartitionState =
-  | { readonly kind: 'serving' }
-  | { readonly kind: 'unavailable'; readonly error: StratalogError }
+  { readonly kind: 'serving' } | { readonly kind: 'unavailable'; readonly error: StratalogError }
 
 /** Isolation level: a reader gets either only the records of committed transactions, or all records. */
 export type Isolation = 'committed' | 'uncommitted'

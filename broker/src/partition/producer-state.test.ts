@@ -115,8 +115,8 @@ function play(history: readonly { producerId: number; recordCount: number; bump:
   return written
 }
 
-test('property: a retry of any of the last five batches of the current epoch gets its offset', () => {
-  fc.assert(
+test('property: a retry of any of the last five batches of the current epoch gets its offset', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       const state = new ProducerState(10)
       const written = play(history, state)
@@ -132,8 +132,8 @@ test('property: a retry of any of the last five batches of the current epoch get
   )
 })
 
-test('property: a snapshot restores the state, and one of a shorter log has no batch beyond its end', () => {
-  fc.assert(
+test('property: a snapshot restores the state, and one of a shorter log has no batch beyond its end', async () => {
+  await fc.assert(
     fc.property(histories, fc.double({ min: 0, max: 1, noNaN: true }), (history, fraction) => {
       const state = new ProducerState(10)
       play(history, state)
@@ -155,9 +155,9 @@ function remembered(state: ProducerState): [number, readonly WrittenBatch[]][] {
   return entries.map(([id, batches]): [number, readonly WrittenBatch[]] => [id, batches]).sort(([a], [b]) => a - b)
 }
 
-test('property: after a truncation at or above the durable end it equals the state of the shorter log', () => {
+test('property: after a truncation at or above the durable end it equals the state of the shorter log', async () => {
   const fraction = fc.double({ min: 0, max: 1, noNaN: true })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fraction, fraction, (history, durable, cut) => {
       const state = new ProducerState(10)
       const durableCount = Math.floor(history.length * durable)

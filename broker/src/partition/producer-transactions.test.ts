@@ -43,8 +43,8 @@ function remembered(state: ProducerState): unknown {
   return entries.sort((left, right) => left.producerId - right.producerId)
 }
 
-test('property: open transactions are correct after a full or partial snapshot and after a truncation', () => {
-  fc.assert(
+test('property: open transactions are correct after a full or partial snapshot and after a truncation', async () => {
+  await fc.assert(
     fc.property(steps, fc.double({ min: 0, max: 1, noNaN: true }), (history, fraction) => {
       const state = new ProducerState(10)
       play(history, state)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { addOffset, type Offset, toOffset, withResolvers } from '@stratalog/proto'
+import { addOffset, type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, decodeBatchSync, iterateBatches, lastOffsetOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
@@ -38,7 +38,7 @@ async function logOf(plan: readonly ('d' | 'c')[]): Promise<PartitionLog> {
 
 test('property: a reader gets all data batches once, in order, no control batch, and reaches the end', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.constantFrom('d' as const, 'd' as const, 'c' as const), { maxLength: 20 }),
       fc.integer({ min: 1, max: 600 }),
       async (plan, maxBytes) => {
@@ -86,7 +86,7 @@ test('a range is split whole although its start moves to the bucket while it wai
     splits: async (startOffset: number, endOffset: number) => [{ startOffset, endOffset, sizeBytes: 1 }],
   }
   const parts = { log, cold, group: { highWatermark: 4 }, context: { lookups }, errors: { current: () => null } }
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   void lookups.run(() => gate.promise)
   const splits = new ReadPath(parts as unknown as ReplicaParts).splits(0, 4, 1)
   await log.deleteTo(toOffset(2))

@@ -224,7 +224,7 @@ export async function verifiedCondition(log: PartitionLog): Promise<'intact' | '
   if (log.sizeBytes === 0) return 'intact'
   const buffer = Buffer.allocUnsafe(Math.min(log.sizeBytes, VERIFY_CHUNK_BYTES))
   try {
-    for (let step = await log.scrub(null, buffer); step.next !== null; ) step = await log.scrub(step.next, buffer)
+    for (let step = await log.scrub(null, buffer); step.next !== null;) step = await log.scrub(step.next, buffer)
     return 'intact'
   } catch (error) {
     if (error instanceof LogSegmentCorruptError || error instanceof LogRepairPendingError) return 'corrupt'

@@ -26,7 +26,7 @@ async function restore(set: ReplicaSet, range: StoredRange): Promise<number> {
 async function readAll(partition: Partition): Promise<(readonly [number, number, number, number | null])[]> {
   const found: (readonly [number, number, number, number | null])[] = []
   const { logStartOffset, highWatermark } = partition.committedBounds()
-  for (let offset: number = logStartOffset; offset < highWatermark; ) {
+  for (let offset: number = logStartOffset; offset < highWatermark;) {
     const { bytes, nextOffset } = await partition.readCommitted(offset, 1_000_000)
     for (const { header } of bytes === null ? [] : iterateBatches(bytes)) {
       found.push([header.baseOffset, header.lastOffset, header.recordCount, header.producerId])

@@ -175,7 +175,7 @@ export function* batchesCovering(range: StoredRange, target: PartitionName): Gen
 }
 
 export function* emptyBatches(startOffset: number, endOffset: number): Generator<BatchToAppend, void, undefined> {
-  for (let nextOffset = startOffset; nextOffset < endOffset; ) {
+  for (let nextOffset = startOffset; nextOffset < endOffset;) {
     const offsetCount = Math.min(endOffset - nextOffset, BATCH_OFFSETS_MAX)
     yield { batch: encodeEmptyBatch(offsetCount), offsetCount }
     nextOffset += offsetCount

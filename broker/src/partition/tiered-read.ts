@@ -27,7 +27,7 @@ export async function readTiered<Read>(
 ): Promise<Read> {
   const { log, errors, context } = parts
   const { clock } = context.ticks
-  for (let from = offset; ; ) {
+  for (let from = offset; ;) {
     if (from > reader.endOffset()) throw reader.outOfRange()
     // Retention may move the log start during any read, and past offsets without a record, which the reader may skip.
     from = log.resumeOffset(from)

@@ -167,7 +167,7 @@ async function transactionsEndedAfter(
   endOffset: number,
 ): Promise<EndedTransaction[]> {
   const ended: EndedTransaction[] = []
-  for (let next = Math.max(offset, log.localStartOffset); next < endOffset; ) {
+  for (let next = Math.max(offset, log.localStartOffset); next < endOffset;) {
     const { chunks, nextOffset } = await log.read(toOffset(next), toOffset(endOffset), READ_BYTES)
     if (chunks.length === 0) break
     next = nextOffset

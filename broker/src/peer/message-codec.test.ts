@@ -33,9 +33,9 @@ function reasonIn(decoded: DecodedFrame): string {
   return decoded.kind === 'malformed' ? decoded.reason : ''
 }
 
-test('messages of every type survive a round trip', () => {
+test('messages of every type survive a round trip', async () => {
   const seen = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyMessage(), { maxLength: 20 }), (messages) => {
       for (const { type } of messages) seen.add(type)
       const { header, payload } = bytesOf(messages)
@@ -64,8 +64,8 @@ test('heartbeats of a thousand groups take about fifteen bytes each', () => {
   assert.ok(header.length < 16 * 1_000, `${header.length} bytes`)
 })
 
-test('random bytes either decode or are reported as malformed', () => {
-  fc.assert(
+test('random bytes either decode or are reported as malformed', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.uint8Array({ maxLength: 100 }), (header, payload) => {
       decodeFrame(Buffer.from(header), Buffer.from(payload))
     }),
@@ -73,10 +73,10 @@ test('random bytes either decode or are reported as malformed', () => {
   )
 })
 
-test('truncated and mutated frames either decode or are reported as malformed', () => {
+test('truncated and mutated frames either decode or are reported as malformed', async () => {
   const mutation = fc.record({ at: fc.nat(), to: fc.nat(255), cut: fc.nat(), kind: fc.constantFrom('flip', 'cut') })
   let malformedCount = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyMessage(), { minLength: 1, maxLength: 4 }), mutation, (messages, { at, to, cut, kind }) => {
       const { header, payload } = bytesOf(messages)
       const both = Buffer.concat([header, payload])
@@ -91,7 +91,7 @@ test('truncated and mutated frames either decode or are reported as malformed', 
   assert.ok(malformedCount > RUNS, `${malformedCount} malformed`)
 })
 
-test('invalid control batches with a valid checksum either decode or are reported as malformed', () => {
+test('invalid control batches with a valid checksum either decode or are reported as malformed', async () => {
   const position = RECORD_BATCH_OVERHEAD_BYTES
   const voters = encodeVoters({ voterIds: [1, 2], learnerIds: [3], context: Buffer.from('{}'), timestamp: 1 })
   for (const batch of [leaderChangeBatch(5, 1), voters]) {
@@ -104,7 +104,7 @@ test('invalid control batches with a valid checksum either decode or are reporte
       minLength: 1,
       maxLength: 3,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(mutation, (changes) => {
         const mutated = Buffer.from(batch)
         for (const [at, to] of changes) mutated[position + at] = to

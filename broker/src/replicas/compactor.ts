@@ -137,7 +137,7 @@ export class Compactor {
     const startedMs = clock.monotonicMs()
     try {
       const replicatedEnd = await this.#options.replicatedEnd(replica)
-      for (let hasMore = true; hasMore && !this.#isStopped; ) {
+      for (let hasMore = true; hasMore && !this.#isStopped;) {
         const report = await replica.compaction.compact({
           engine,
           mapBytesMax: current(mapBytesMax),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { Partition } from '../partition/partition.ts'
 import type { ProduceOutcome } from '../partition/produce-outcome.ts'
@@ -48,7 +48,7 @@ async function write(registry: ReplicaRegistry, ...partitions: readonly number[]
   for (const partition of partitions) {
     const found = registry.get('orders', partition)
     assert.ok(found instanceof Partition)
-    const { promise, resolve } = withResolvers<ProduceOutcome>()
+    const { promise, resolve } = Promise.withResolvers<ProduceOutcome>()
     found.produce(clientBatch('a'), { acks: 'all', timeoutMs: 30_000 }, resolve)
     assert.equal((await promise).kind, 'ok')
   }

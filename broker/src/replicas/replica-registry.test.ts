@@ -31,7 +31,7 @@ async function ended({ clock }: World, command: Promise<unknown>): Promise<void>
     isEnded = true
   }
   command.then(end, end)
-  for (await settled(); !isEnded; ) await clock.advance(1_000)
+  for (await settled(); !isEnded;) await clock.advance(1_000)
 }
 
 function codeAt(core: BrokerCore, topic: string, partition: number, topicId?: Uint8Array): string {

@@ -88,7 +88,7 @@ for (const loss of [{ keep: 'none' }, { keep: 'all' }] satisfies CrashLoss[]) {
       void Promise.allSettled([steps()]).then(() => {
         hasEnded = true
       })
-      for (await settled(); !hasEnded && !host.fileSystem.stopped; ) await host.clock.advance(100, settled)
+      for (await settled(); !hasEnded && !host.fileSystem.stopped;) await host.clock.advance(100, settled)
       isComplete = !host.fileSystem.stopped
       const crashed = { fileSystem: host.fileSystem.crash(loss), store: host.store.crash(), clock: new ManualClock() }
       outcomes.add(await checkRestart(crashed, topicId))

@@ -51,7 +51,7 @@ export class SetAsideDuplicates {
   async #isDuplicate(partition: RepairedPartition, directory: string, isStopped: () => boolean): Promise<boolean> {
     const { fileSystem } = this.#options
     const baseOffsets = await segmentBaseOffsets(fileSystem, directory)
-    for (let offset = baseOffsets[0] ?? 0; !isStopped(); ) {
+    for (let offset = baseOffsets[0] ?? 0; !isStopped();) {
       const query = { offset, endOffset: null, maxBytes: COMPARED_BYTES_MAX }
       const { batches, isCorrupt, nextOffset } = await readIntactBatches(fileSystem, directory, query)
       // A read also ends at a missing segment.

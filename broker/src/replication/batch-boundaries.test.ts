@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { BatchBoundaries, BOUNDARY_COUNT_MAX } from './batch-boundaries.ts'
 
-test('property: the newest ends are known exactly and older ones not at all, also after truncations', () => {
+test('property: the newest ends are known exactly and older ones not at all, also after truncations', async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 1, max: 400 })), { maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 0, max: 5000 }), (script, probe) => {
       const boundaries = new BatchBoundaries()
       let model: number[] = []

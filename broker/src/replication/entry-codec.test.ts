@@ -81,7 +81,7 @@ test('entriesDefect describes the defect of a received entry', () => {
   }
 })
 
-test('property: any bytes decode to entries or fail with CORRUPT_MESSAGE', () => {
+test('property: any bytes decode to entries or fail with CORRUPT_MESSAGE', async () => {
   const sound = Buffer.concat([
     dataBatch({ baseOffset: 0, recordCount: 3 }),
     batches().of(entryOf(3, 'leader')),
@@ -94,7 +94,7 @@ test('property: any bytes decode to entries or fail with CORRUPT_MESSAGE', () =>
       for (const [at, value] of changes) bytes[at] = value
       return bytes.subarray(0, length)
     })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         harmed,

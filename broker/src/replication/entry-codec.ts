@@ -131,7 +131,7 @@ function votersBatch(before: ConfState, change: ConfChange | null): Buffer {
  */
 export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
   const entries: Entry<Buffer>[] = []
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const sizeBytes = checkedBatchSizeAt(bytes, position)
     entries.push(entryAt(bytes, position, sizeBytes))
     position += sizeBytes

@@ -53,9 +53,9 @@ test('no change starts during a joint configuration', () => {
   assert.equal(plan(joint, [1, 3]).kind, 'wait')
 })
 
-test('property: from any members the goal is reached in a few changes that Raft accepts', () => {
+test('property: from any members the goal is reached in a few changes that Raft accepts', async () => {
   const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(ids, ids, ids, ids, (before, following, voters, learners) => {
       let confState = confStateOf(
         before,

@@ -17,7 +17,7 @@ export async function scanMembership(log: PartitionLog, assumed: ConfState): Pro
   let confState: ConfState | null = null
   let confPosition = 0
   let last: { readonly change: PendingChange; readonly result: ConfState } | null = null
-  for (let from: number = log.localStartOffset; from < log.logEndOffset; ) {
+  for (let from: number = log.localStartOffset; from < log.logEndOffset;) {
     const { bytes } = await log.read(toOffset(from), log.logEndOffset, READ_BYTES_MAX)
     for (const { base, end, term, kind, data, change } of entriesIn(bytes)) {
       from = end

@@ -22,10 +22,10 @@ function start(ownMs: number, storedMs: number | null = null) {
   }
 }
 
-test('one wrong clock never makes data expire early or be dated back, whichever brokers are reachable', () => {
+test('one wrong clock never makes data expire early or be dated back, whichever brokers are reachable', async () => {
   const clock = fc.constantFrom(TRUE, AHEAD, BEHIND)
   const step = fc.record({ seconds: fc.integer({ min: 1, max: 40 }), wrong: clock, reached: fc.subarray([1, 2, 3, 4]) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 4 }), fc.array(step, { minLength: 1 }), (wrongId, steps) => {
       const pass = start(wrongId === 0 ? steps[0]!.wrong : TRUE)
       let hasReachedPeer = false

@@ -10,7 +10,7 @@ export interface DerElement {
 /** Parses the consecutive elements in `bytes`. Errors: RangeError if one is truncated or malformed. */
 export function readElements(bytes: Buffer): DerElement[] {
   const elements: DerElement[] = []
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const tag = bytes.readUInt8(position)
     const firstLengthByte = bytes.readUInt8(position + 1)
     const lengthBytes = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f

@@ -33,8 +33,8 @@ test('since() contains only the observations made after the copy', () => {
 
 const seconds = fc.array(fc.double({ min: 0, max: 20, noNaN: true }), { minLength: 1, maxLength: 300 })
 
-test('property: merged histograms are those of all durations, and quantiles are within the bucket of the exact one', () => {
-  fc.assert(
+test('property: merged histograms are those of all durations, and quantiles are within the bucket of the exact one', async () => {
+  await fc.assert(
     fc.property(seconds, seconds, fc.double({ min: 0.01, max: 1, noNaN: true }), (one, other, share) => {
       const merged = new Histogram()
       const second = new Histogram()

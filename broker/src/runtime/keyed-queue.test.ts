@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
 import { settled } from '@stratalog/test-support/manual-clock'
 import { KeyedQueue } from './keyed-queue.ts'
 
@@ -11,7 +10,7 @@ function noted() {
   const ends = new Map<string, () => void>()
   const step = (name: string) => async (): Promise<string> => {
     begun.push(name)
-    const { promise, resolve } = withResolvers<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     ends.set(name, resolve)
     await promise
     return name

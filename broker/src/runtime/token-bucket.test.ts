@@ -74,10 +74,10 @@ test('a new limit applies immediately, also to existing debt', () => {
   assert.equal(quota.at(0).overdraftMs, 1_000)
 })
 
-test('clients that honor the throttle time get exactly their quota, for any request sizes', () => {
+test('clients that honor the throttle time get exactly their quota, for any request sizes', async () => {
   const limit = 10_000
   const sizes = fc.array(fc.integer({ min: 1_000, max: 200_000 }), { minLength: 1, maxLength: 10 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sizes, { minLength: 1, maxLength: 5 }), (connections) => {
       const quota = quotaOf(limit)
       // Each connection cycles through its request sizes and waits for the throttle time after each.

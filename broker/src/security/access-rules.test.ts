@@ -139,8 +139,8 @@ const randomQuery = fc.record({
   operation: fc.constantFrom(...OPERATIONS),
 })
 
-test('the index gives the same decisions as a linear scan of all rules', () => {
-  fc.assert(
+test('the index gives the same decisions as a linear scan of all rules', async () => {
+  await fc.assert(
     fc.property(randomQuery, fc.constantFrom(...NAMES, 'abcd', 'c'), (query, name) => {
       const { rules, settings, caller, operation } = query
       const { isAllowed } = new AccessRules(rules, settings).decide(caller, operation, { type: 'topic', name })
@@ -150,9 +150,9 @@ test('the index gives the same decisions as a linear scan of all rules', () => {
   )
 })
 
-test('decideAny allows an operation exactly when it is allowed on some resource name', () => {
+test('decideAny allows an operation exactly when it is allowed on some resource name', async () => {
   const names = [...NAMES, ...NAMES.map((name) => `${name}~`), 'c']
-  fc.assert(
+  await fc.assert(
     fc.property(randomQuery, (query) => {
       const { rules, settings, caller, operation } = query
       const { isAllowed } = new AccessRules(rules, settings).decideAny(caller, operation, 'topic')

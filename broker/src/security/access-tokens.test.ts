@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { AccessTokens, readTokenMessage } from './access-tokens.ts'
@@ -149,7 +148,7 @@ test('a token without a key id is tried with each key; unusable keys verify noth
 
 test('a key server that hangs delays only tokens whose key is not cached', async () => {
   const { tokens, source, reads } = await start()
-  const response = withResolvers<void>()
+  const response = Promise.withResolvers<void>()
   source.delay = response.promise
   source.keys = [...KEYS, jwk(other.publicKey, { kid: 'new' })]
   await clock.advance(10_000)

@@ -7,7 +7,7 @@
  *
  * Invariant: a revocation is final, and every listener is notified exactly once.
  */
-import { type StratalogError, withResolvers } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 
 /** Returns the reason for a denial, or null. */
 export type Check = () => StratalogError | null
@@ -181,6 +181,6 @@ export async function unlessInterrupted<Result>(
   interruption: Interruption,
   operation: Promise<Result>,
 ): Promise<Result | null> {
-  const { promise, resolve } = withResolvers<null>()
+  const { promise, resolve } = Promise.withResolvers<null>()
   return await Promise.race([operation, promise]).finally(interruption(() => resolve(null)))
 }

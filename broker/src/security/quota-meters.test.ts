@@ -94,9 +94,9 @@ const ORDER: readonly (readonly ['own' | null | undefined, 'own' | null | undefi
   [undefined, null],
 ]
 
-test("of several matching quotas, the first in Kafka's order of precedence applies", () => {
+test("of several matching quotas, the first in Kafka's order of precedence applies", async () => {
   const entity = fc.record({ user: fc.constantFrom(...NAMES), clientId: fc.constantFrom(...CLIENT_IDS) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entity, { maxLength: 8 }), (entities) => {
       const cluster = new Cluster()
       const wanted = entities.filter((each) => each.user !== undefined || each.clientId !== undefined)

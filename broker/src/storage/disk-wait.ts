@@ -56,10 +56,9 @@ export class DiskWait {
   }
 }
 
-/** See {@link DiskWaitSample.busyMs}. Before Node 22.19, it includes the other threads. */
+/** See {@link DiskWaitSample.busyMs}. */
 export function readBusyMs(): number {
-  const { threadCpuUsage = process.cpuUsage } = process as Partial<NodeJS.Process>
-  const { user, system } = threadCpuUsage()
+  const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
 

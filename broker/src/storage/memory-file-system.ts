@@ -28,7 +28,7 @@ class MemoryFile {
   /** @returns bytes read; fewer only at the end. */
   read(buffer: Uint8Array, position: number): number {
     const end = Math.min(this.#length, position + buffer.length)
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       const start = at % BLOCK_BYTES
       const count = Math.min(BLOCK_BYTES - start, end - at)
       const block = this.#blocks[Math.floor(at / BLOCK_BYTES)] ?? null
@@ -41,7 +41,7 @@ class MemoryFile {
 
   /** @returns false if the memory limit was reached; a prefix may have been written. */
   write(bytes: Uint8Array, position: number): boolean {
-    for (let writtenBytes = 0; writtenBytes < bytes.length; ) {
+    for (let writtenBytes = 0; writtenBytes < bytes.length;) {
       const at = position + writtenBytes
       const start = at % BLOCK_BYTES
       const block = this.#getOrAllocateBlock(Math.floor(at / BLOCK_BYTES))

@@ -111,7 +111,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
 
   /** Waits while the store cannot be read, and then continues after the last visited key. */
   async *iterate({ from, to }: KeyRange): AsyncGenerator<readonly [key: string, value: Buffer]> {
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       try {
         for await (const row of this.#options.store.iterate({ from: next, to })) {
           next = `${row[0]}\0`

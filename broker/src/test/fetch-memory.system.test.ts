@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { after, before, type TestContext, test } from 'node:test'
 import { IncrementalAlterConfigs, ListOffsets, Produce } from '@stratalog/kafka'
-import { AdminService, type Resolvers, withResolvers } from '@stratalog/proto'
+import { AdminService } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { until } from '@stratalog/test-support'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
@@ -27,10 +27,10 @@ const LARGE = { topic: 'large-record', valueBytes: 12 * MIB }
 /** Can suspend reads of records, and counts the buffers that they hold. */
 class SuspendingFileSystem extends NodeFileSystem {
   suspendedBytes: number[] = []
-  #gate: Resolvers<void> | null = null
+  #gate: PromiseWithResolvers<void> | null = null
 
   suspend(): void {
-    this.#gate = withResolvers()
+    this.#gate = Promise.withResolvers()
   }
 
   resume(): void {

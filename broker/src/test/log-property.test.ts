@@ -134,7 +134,7 @@ const commands = [
 
 test('the log matches its model under any command sequence', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.commands(commands, { maxCommands: 40 }), async (program) => {
+    fc.property(fc.commands(commands, { maxCommands: 40 }), async (program) => {
       await fc.asyncModelRun(async () => {
         const fileSystem = new FakeFileSystem()
         await fileSystem.makeDirectory('/data/topics')

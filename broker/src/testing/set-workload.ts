@@ -136,7 +136,7 @@ export class SetWorkload {
 /** Returns the label (the value's text, such as `p1.7`) of each committed record of a replica, by offset. */
 export async function labelsIn(partition: Partition): Promise<Map<number, string>> {
   const labels = new Map<number, string>()
-  for (let next: number = partition.bounds().logStartOffset; ; ) {
+  for (let next: number = partition.bounds().logStartOffset; ;) {
     const { bytes, nextOffset } = await partition.readCommitted(next, 1 << 20)
     if (bytes === null) return labels
     for (const { position } of iterateBatches(bytes)) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ClusterManifest, readClusterManifest } from '@stratalog/bucket'
 import { MemoryStore } from '@stratalog/bucket/testing'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { RegistryState } from '@stratalog/registry/state'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
@@ -69,7 +69,7 @@ test('a registry that is not in use is not loaded', async () => {
 
 test('a registry that does not respond postpones the first manifest only briefly', async () => {
   const fixture = new Fixture(true)
-  const response = withResolvers<void>()
+  const response = Promise.withResolvers<void>()
   fixture.link.current = () => response.promise
   await fixture.clock.advance(3000)
   const [first] = await fixture.manifests()

@@ -29,7 +29,7 @@ export async function expiredHistoryBytes(
 ): Promise<number> {
   // Sizes are summed from the end, because the first page's total may include objects that are already deleted.
   let keptBytes = 0
-  for (let entries: readonly Entry[] = manifest.entries; ; ) {
+  for (let entries: readonly Entry[] = manifest.entries; ;) {
     let laterBytes = entries.reduce((sum, { bytes }) => sum + bytes, keptBytes)
     const firstKept = entries.find((entry) => {
       const totalBytes = laterBytes + localBytes

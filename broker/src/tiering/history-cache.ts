@@ -141,7 +141,7 @@ export class HistoryCache {
     pointer: Pointer,
     offset: number,
   ): { readonly value: ObjectEntry | null } | { readonly missing: Pointer | PageEntry } {
-    for (let parent: Pointer | PageEntry = pointer; ; ) {
+    for (let parent: Pointer | PageEntry = pointer; ;) {
       const entries: readonly Entry[] | undefined = this.#index.peek(this.#indexRequest(store, parent)[0].key)?.entries
       if (entries === undefined) return { missing: parent }
       const entry: Entry | null = entries.find(({ endOffset }) => endOffset > offset) ?? null

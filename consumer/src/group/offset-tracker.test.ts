@@ -48,7 +48,7 @@ describe('the offsets of a partition', () => {
     assert.deepEqual(tracker.commitPosition({ position: 4, lastEpoch: 2 }), { offset: 4, leaderEpoch: 2 })
   })
 
-  it('can be computed in advance for records that are not processed yet (property)', () => {
+  it('can be computed in advance for records that are not processed yet (property)', async () => {
     const entries = fc.array(
       fc.record({
         gap: fc.nat(1),
@@ -57,7 +57,7 @@ describe('the offsets of a partition', () => {
       }),
       { minLength: 1, maxLength: 12 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(entries, fc.nat(2), (plan, partCount) => {
         const trackers = [new OffsetTracker(START), new OffsetTracker(START)] as const
         const ranges: { offset: number; nextOffset: number }[] = []
@@ -81,9 +81,9 @@ describe('the offsets of a partition', () => {
     )
   })
 
-  it('never pass an unfinished record, whatever the order (property)', () => {
+  it('never pass an unfinished record, whatever the order (property)', async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('out', 'finish', 'abandon'), fc.nat(20)), { maxLength: 200 })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (schedule) => {
         const tracker = new OffsetTracker({ offset: 0, leaderEpoch: -1 })
         const handed: { readonly entry: DeliveredEntry; state: 'open' | 'finished' | 'abandoned' }[] = []

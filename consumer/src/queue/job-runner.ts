@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { onAbort, throwIfAborted } from '@stratalog/client'
-import { type StratalogError, withResolvers } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
 import { CloseDeadline, type Probe } from './close-deadline.ts'
 import { Job, type JobStreamContext } from './job.ts'
@@ -48,7 +48,7 @@ export class JobRunner<T> {
   readonly #stream: WorkStream
   readonly #prefetch: JobPrefetch
   readonly #executor: JobExecutor<T>
-  readonly #finished = withResolvers<void>()
+  readonly #finished = Promise.withResolvers<void>()
   readonly #abortController = new AbortController()
   readonly #changed = new ChangeSignal()
   /** Returns the jobs that wait for an asynchronous deserializer to the broker. */

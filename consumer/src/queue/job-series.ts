@@ -6,7 +6,7 @@
  * another. If a job's lock is lost, only that job's outputs are discarded.
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
-import { type StratalogError, withResolvers } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { TransactionSource } from '../group/run/run-options.ts'
 import type { Job } from './job.ts'
@@ -66,7 +66,7 @@ export class JobOutputs {
   readonly acknowledgement: TransactionOffsets
   /** The `tx` that the handler receives. */
   readonly tx: Outputs<unknown, unknown>
-  readonly #commitResult = withResolvers<boolean>()
+  readonly #commitResult = Promise.withResolvers<boolean>()
 
   constructor(series: Series, job: Job<unknown>) {
     this.#job = job

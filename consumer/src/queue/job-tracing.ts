@@ -5,7 +5,6 @@
  */
 
 import { tracingChannel } from 'node:diagnostics_channel'
-import { isTraced } from '@stratalog/client'
 import { isSendTraced, type ProducerRecord, TracedRecord } from '@stratalog/producer'
 import { bufferOf } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
@@ -30,7 +29,7 @@ export interface JobTrace extends Omit<ProcessTrace, 'record'> {
   readonly job: Job<unknown>
 }
 
-const PROCESS_CHANNEL = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
+const PROCESS_CHANNEL = tracingChannel<JobTrace, unknown>('stratalog:consumer:process')
 
 /**
  * Traces jobs that are enqueued without a producer. A producer traces its own sends.
@@ -54,7 +53,7 @@ export async function tracePut<Result>(
 }
 
 export function isHandlerTraced(): boolean {
-  return isTraced(PROCESS_CHANNEL)
+  return PROCESS_CHANNEL.hasSubscribers
 }
 
 /** Traces a handler call. The handler runs in the AsyncLocalStorage contexts that subscribers bound to the channel. */

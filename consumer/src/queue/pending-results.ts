@@ -60,7 +60,7 @@ export class PendingResults {
 
   /** Resolves the oldest `count` sent results, except those that the broker has rejected, which fail with its error. */
   confirm(count: number, rejections: readonly stratalog.v1.JobRefusal[]): void {
-    for (let remainingCount = count; remainingCount > 0 && this.#resultCountsPerRequest.length > 0; ) {
+    for (let remainingCount = count; remainingCount > 0 && this.#resultCountsPerRequest.length > 0;) {
       const first = this.#resultCountsPerRequest[0]!
       if (first > remainingCount) this.#resultCountsPerRequest[0] = first - remainingCount
       else this.#resultCountsPerRequest.shift()

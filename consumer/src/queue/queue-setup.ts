@@ -140,7 +140,7 @@ export class QueueSetup {
   /** Makes setup attempts, with backoff, until no waiter is left. Never rejects. */
   async #run(): Promise<void> {
     this.#isRunning = true
-    for (let failureCount = 0; this.#waiters.size > 0; ) {
+    for (let failureCount = 0; this.#waiters.size > 0;) {
       try {
         if (failureCount > 0) await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random), this.#calls.ended)
         const includedWaiters = await this.#attempt(this.#calls.ended)

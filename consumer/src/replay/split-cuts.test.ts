@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { divideIntoSplits } from './split-cuts.ts'
 
-test('splits cover the range, begin at split points, and are about equal in size', () => {
+test('splits cover the range, begin at split points, and are about equal in size', async () => {
   const points = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 100 })), {
     minLength: 1,
     maxLength: 100,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(points, fc.nat(1_000), fc.integer({ min: 1, max: 5_000 }), (steps, startOffset, targetBytes) => {
       let offset = startOffset
       const all = steps.map(([count, bytes], index) => {

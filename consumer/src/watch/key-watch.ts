@@ -14,7 +14,7 @@ import {
   withAbort,
 } from '@stratalog/client'
 import { runInBackground } from '@stratalog/client/background'
-import { checkOptions, type ErrorName, messageOf, withResolvers } from '@stratalog/proto'
+import { checkOptions, type ErrorName, messageOf } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
 import { resolveConsumerOptions } from '../options.ts'
 import { type KeyEntry, keyIdOf } from './key-map.ts'
@@ -51,7 +51,7 @@ export async function watch<K = string, V = Buffer>(
   const isShared = clientOrOptions instanceof Client
   if (!isShared) checkClientOptions('watch', clientOrOptions, {})
   const client = isShared ? clientOrOptions : createClient(clientOrOptions)
-  const ready = withResolvers<void>()
+  const ready = Promise.withResolvers<void>()
   const keys = runInBackground(() => new KeyWatch(client, !isShared, settings, options.signal, ready))
   await ready.promise
   return keys

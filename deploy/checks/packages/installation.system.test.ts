@@ -52,8 +52,8 @@ async function typeCheck(directory: string, sources: readonly string[], nodeType
     exactOptionalPropertyTypes: true,
     skipLibCheck: false,
     noEmit: true,
-    target: 'es2023',
-    lib: ['es2023', 'esnext.disposable'],
+    target: 'es2025',
+    lib: ['esnext'],
     module: 'nodenext',
     types: ['node'],
     typeRoots: [join(nodeTypes, '..')],
@@ -135,8 +135,8 @@ test('a service produces and consumes without installing the broker or the AWS S
 test('the first program of the README runs on the Node version that the README names', async (t) => {
   if (skip) return t.skip(skip)
   const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
-  const [, version, program] = /You need Node (\d+\.\d+) .*?^```js\n(.*?)^```/ms.exec(readme) ?? []
-  assert.equal(`${version}.0`, OLDEST_NODE)
+  const [, version, program] = /You need Node (\d+) .*?^```js\n(.*?)^```/ms.exec(readme) ?? []
+  assert.equal(`${version}.0.0`, OLDEST_NODE)
   await using broker = await startTestBroker({ topics: ['flights'] })
   await writeFile(join(app, 'readme.js'), program!.replaceAll('127.0.0.1:9400', broker.bootstrap))
   const { stdout } = await run(await installation.installNode(OLDEST_NODE), ['readme.js'], app)

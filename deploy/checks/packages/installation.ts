@@ -10,7 +10,7 @@ import { missingTool } from '@stratalog/test-support'
 import { ROOT } from '../tidy/source-tree.ts'
 
 const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { engines: { node: string } }
-export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0`
+export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0.0`
 
 /** Errors of npm when it cannot reach its registry. */
 const REGISTRY_UNREACHABLE_PATTERN =

@@ -3,21 +3,18 @@
  * without its optional dependencies.
  */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { V8_FLAGS, v8Arguments } from '@stratalog/proto/v8-flags'
 import { missingTool } from '@stratalog/test-support'
 import { build } from 'esbuild'
-import { NEWER_APIS_PATH } from '../tidy/node-rules.ts'
 import { ROOT } from '../tidy/source-tree.ts'
 import { Installation, OLDEST_NODE, run } from './installation.ts'
 
-/** The oldest version that the CLI supports. */
-const OLDEST_CLI_NODE = '22.18.0'
 /** A major version stands for its latest release. */
-const NODE_VERSIONS = [OLDEST_NODE, '20', OLDEST_CLI_NODE, '24', '25', '26']
+const NODE_VERSIONS = [OLDEST_NODE, '26']
 const JEST_VERSION = '30.5.2'
 /** The packages with the programs for Linux x64, and the arguments that run a file. */
 const OTHER_RUNTIMES = [
@@ -46,20 +43,10 @@ async function assertRuns(node: string, args: readonly string[]): Promise<void> 
 async function assertKnowsFlags(node: string): Promise<void> {
   const version = (await run(node, ['--print', 'process.versions.v8'], app)).stdout
   const options = (await run(node, ['--v8-options'], app)).stdout
-  const known = Object.keys(V8_FLAGS).filter((name) => options.includes(`  --${name} `))
-  const all = Object.fromEntries(Object.keys(V8_FLAGS).map((name) => [name, true]))
+  const known = V8_FLAGS.filter((name) => options.includes(`  --${name} `))
+  const all = Object.fromEntries(V8_FLAGS.map((name) => [name, true]))
   const expected = known.map((name) => `--${name}`)
   assert.deepEqual(v8Arguments(all, version), expected, `V8_FLAGS for V8 ${version}`)
-}
-
-async function assertListsNewerApis(oldest: string): Promise<void> {
-  const apisOf = async (node: string): Promise<string[]> => (await run(node, ['list-apis.mjs'], app)).stdout.split('\n')
-  const old = new Set(await apisOf(oldest))
-  const added = new Set((await apisOf(process.execPath)).filter((name) => !old.has(name)))
-  const withoutMembers = [...added].filter((name) => !name.includes('.') || !added.has(name.split('.')[0]!))
-  const text = `${withoutMembers.join('\n')}\n`
-  if (process.env['UPDATE'] === '1') writeFileSync(NEWER_APIS_PATH, text)
-  assert.equal(readFileSync(NEWER_APIS_PATH, 'utf8'), text, 'run this test with UPDATE=1')
 }
 
 for (const version of NODE_VERSIONS) {
@@ -81,8 +68,6 @@ for (const version of NODE_VERSIONS) {
       assertRuns(node, ['require.cjs']),
     )
     await t.test('only V8 flags that this Node version supports are set', () => assertKnowsFlags(node))
-    if (version === OLDEST_NODE) await t.test('the list of newer APIs is current', () => assertListsNewerApis(node))
-    if (version.startsWith('20')) return
     await t.test('the CLI works and prints no stray errors', () => assertRuns(node, ['cli.mjs']))
   })
 }

@@ -22,7 +22,6 @@ import {
   readImports,
 } from './import-rules.ts'
 import { readLayers, readPackages } from './layers.ts'
-import { newerApis, newerLibOptions } from './node-rules.ts'
 import { brokenLinks, nonstandardTerms } from './prose-rules.ts'
 import { isTestFile, ROOT, readTree } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
@@ -79,29 +78,6 @@ test('no function exceeds the length limit, and the list of exceptions only shri
 test('cores use no clock, randomness, timer, process or I/O', () => {
   none(missingCores(layers.cores))
   none(impureCores(sources, layers.cores))
-})
-
-test('libraries use only APIs of the oldest supported Node', () => {
-  none(newerApis(sources))
-  none(newerLibOptions(readTree(['tsconfig.json', 'tsconfig.base.json'])))
-  const lines = [
-    "import { glob as find, open } from 'node:fs/promises'",
-    "import * as compression from 'node:zlib'",
-    "import 'node:sqlite'",
-    "import { WebSocket } from 'ws'",
-    'compression.crc32(compression.gzipSync(new WebSocket()))',
-    'new DisposableStack(URL.parse(text), URL.canParse(text))',
-  ]
-  const text = lines.join('\n')
-  assert.deepEqual(
-    newerApis([{ path: 'consumer/src/x.ts', text }]).map((problem) => problem.split(' ')[2]),
-    ['node:sqlite,', 'node:fs/promises.glob,', 'node:zlib.crc32,', 'DisposableStack,', 'URL.parse,'],
-  )
-  assert.deepEqual(newerApis([{ path: 'deploy/src/main.ts', text }]), [])
-  const settings = (lib: string) => [
-    { path: 'tsconfig.json', text: JSON.stringify({ compilerOptions: { lib: [lib] } }) },
-  ]
-  assert.equal(newerLibOptions(settings('ES2024.Promise')).length, 1)
 })
 
 test('secrets are compared in constant time', () => {

@@ -160,7 +160,7 @@ for (const kind of ['directory', 'bucket']) {
     const point = fc.integer({ min: 0, max: kind === 'directory' ? 8 : 26 })
     const steps = fc.array(fc.tuple(fc.array(entry, { maxLength: 6 }), point), { minLength: 1, maxLength: 5 })
     await fc.assert(
-      fc.asyncProperty(steps, async (plan) => {
+      fc.property(steps, async (plan) => {
         using place = new TemporaryDirectory()
         const path = place.join('backup')
         let nowMs = 0
@@ -355,7 +355,7 @@ test('property: any change of the manifest or of a record file is noticed', asyn
   assert.equal(encodeBackupManifest(decodeBackupManifest(text, 'm')), text)
   const place01 = fc.double({ min: 0, max: 0.999, noNaN: true })
   await fc.assert(
-    fc.asyncProperty(place01, place01, fc.integer({ min: 1, max: 127 }), async (first, second, change) => {
+    fc.property(place01, place01, fc.integer({ min: 1, max: 127 }), async (first, second, change) => {
       const at = Math.floor(first * text.length)
       const changed = text.slice(0, at) + String.fromCharCode(text.charCodeAt(at) ^ change) + text.slice(at + 1)
       assert.throws(() => decodeBackupManifest(changed, 'm'), { code: /^(OBJECT_CORRUPT|UNSUPPORTED_FORMAT)$/ })

@@ -122,7 +122,7 @@ export class BackupReader {
     // Tiered history is verified as a broker does it, which takes a tenth of the time of its SHA-256.
     if ('blocks' in file && file.blocks !== undefined)
       return await readBlocks(this.storage, { ...file, key: path, blocks: file.blocks }, 0, file.blocks.length, {})
-    for (let key = path; ; ) {
+    for (let key = path; ;) {
       try {
         return await openVerifiedObject(this.storage, { key, bytes, sha256 })
       } catch (error) {

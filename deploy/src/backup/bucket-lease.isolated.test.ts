@@ -86,7 +86,7 @@ test('the lease of a process that has exited on the same host is taken immediate
 
 test('property: in any order of requests, at most one run holds the lease, and a valid lease is kept', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.scheduler(), fc.boolean(), async (scheduler, hasExpired) => {
+    fc.property(fc.scheduler(), fc.boolean(), async (scheduler, hasExpired) => {
       const bucket = new Bucket()
       let isScheduled = false
       const store = bucket.pausing(() => (isScheduled ? scheduler.schedule(Promise.resolve()) : Promise.resolve()))

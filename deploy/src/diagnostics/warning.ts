@@ -11,13 +11,7 @@ import type {
 
 /** An error's name marks a failure that the command outlives. */
 export type WarningCode =
-  | BackupWarningCode
-  | CommandWarningCode
-  | DataWarningCode
-  | NoticeCode
-  | OmissionCode
-  | CommandErrorCode
-  | ErrorName
+  BackupWarningCode | CommandWarningCode | DataWarningCode | NoticeCode | OmissionCode | CommandErrorCode | ErrorName
 
 export interface Warning {
   readonly code: WarningCode

@@ -97,7 +97,7 @@ export class KafkaConnection {
   async #readFrame(): Promise<Buffer> {
     const chunks: Buffer[] = []
     let receivedBytes = 0
-    for (let size: number | null = null; size === null || receivedBytes < SIZE_BYTES + size; ) {
+    for (let size: number | null = null; size === null || receivedBytes < SIZE_BYTES + size;) {
       const { done, value } = await this.#chunks.next()
       if (done) throw new Error('closed by the broker; check the TLS and SASL settings')
       chunks.push(value)

@@ -55,7 +55,7 @@ function itemAt(root: Der, ...path: number[]): Der {
 
 function itemsOf(bytes: Buffer): Der[] {
   const items: Der[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1)
     const start = at + 2 + (first > 0x7f ? first & 0x7f : 0)
     const end = start + (first > 0x7f ? bytes.readUIntBE(at + 2, first & 0x7f) : first)

@@ -6,7 +6,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
-import { withResolvers } from '@stratalog/proto'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
 
@@ -81,7 +80,7 @@ test('a data directory without a partition fails, unless that is deselected', as
 test('a replay waits for a transaction only if that holds back acknowledged records', async () => {
   await client.admin.createTopic({ name: 'held', partitionCount: 1 })
   await using producer = createProducer(client)
-  const [written, ended] = [withResolvers<void>(), withResolvers<void>()]
+  const [written, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const transaction = producer.transaction(async (tx) => {
     await tx.send({ topic: 'held', value: 'open' })
     written.resolve()

@@ -187,7 +187,7 @@ describe('stratalog replay', () => {
     await ok([...args, '--out', whole])
     const slow = [...args, '--out', dir, '--resume', '--parallel', '2', '--rate-limit', '150kb']
     let killedCount = 0
-    for (let done = 0; killedCount < 2; ) {
+    for (let done = 0; killedCount < 2;) {
       const child = startCommand(slow, { bootstrap: broker.address })
       const closed = once(child, 'close')
       // At a split further on, wherever the others are then.

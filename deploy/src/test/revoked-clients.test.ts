@@ -9,7 +9,7 @@ import { startTestBroker, TokenIssuer } from '@stratalog/broker/testing'
 import { type Client, type ClientOptions, createClient } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { isStratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 
 const ADMIN = { user: 'admin', password: 'the password of the admin' }
 const ALICE = { user: 'alice', password: 'the password of alice' }
@@ -57,7 +57,7 @@ async function errorsAfter(client: Client, revoke: () => Promise<unknown>): Prom
   await using consumer = createConsumer(client)
   await using worker = createQueue<string>(client, 'jobs')
   await using taker = createQueue<string>(client, 'other-jobs')
-  const [worked, consumed] = [withResolvers<void>(), withResolvers<void>()]
+  const [worked, consumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   await Promise.all([producer.send({ topic: 'events', value: 'first' }), worker.put('first'), taker.put('first')])
   await (await taker.take()).done()
   const open = [
@@ -84,7 +84,7 @@ test('removing the user stops workers, consumers and producers with the authenti
 
 test('a job and a request survive token expiry if the client renews its tokens in time', TIMEOUT, async (t) => {
   const lifetimeMs = 4_000
-  const thirdToken = withResolvers<void>()
+  const thirdToken = Promise.withResolvers<void>()
   let tokenCount = 0
   const { client } = await start(t, () => {
     if (++tokenCount === 3) thirdToken.resolve()

@@ -1,8 +1,8 @@
 /** Reads one column of a table from its files. */
+import { zstdDecompressSync } from 'node:zlib'
 import { openStore } from '@stratalog/bucket'
 import { checkLocation, keyOfPath, loadHead, parseTableLocation, type TableGap } from '@stratalog/iceberg'
 import { currentManifests, readLiveEntries } from '@stratalog/iceberg/write'
-import { nodeZstd } from '@stratalog/proto/records'
 import { parquetReadObjects } from 'hyparquet'
 
 export interface TableColumn {
@@ -11,7 +11,7 @@ export interface TableColumn {
   readonly gaps: readonly TableGap[]
 }
 
-const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdDecompressSync(bytes) }
+const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => zstdDecompressSync(bytes) }
 
 /** A table that does not exist yet has no values. */
 export async function readTableColumn(location: string, name: string): Promise<TableColumn> {

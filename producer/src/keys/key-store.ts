@@ -30,7 +30,6 @@ import {
   type OptionNames,
   StratalogError,
   type stratalog,
-  withResolvers,
 } from '@stratalog/proto'
 import { roundedNumber } from '@stratalog/proto/exact-json'
 import { encodedForOtherClusterError } from '../error-action.ts'
@@ -99,7 +98,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   readonly #values: KeyCodec<In, Out>
   readonly #unregister: () => void
   /** Resolves when the store is closing and no append is in flight. */
-  readonly #drained = withResolvers<void>()
+  readonly #drained = Promise.withResolvers<void>()
   #appendCount = 0
   #isClosing = false
 
@@ -294,7 +293,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   ): Promise<Result> {
     const id = `${call.topic}/${key.toString('latin1')}`
     const earlier = this.#updateQueues.get(id) ?? Promise.resolve()
-    const ended = withResolvers<void>()
+    const ended = Promise.withResolvers<void>()
     const queue = earlier.then(() => ended.promise)
     this.#updateQueues.set(id, queue)
     try {

@@ -10,7 +10,7 @@ test('an onError that throws causes an uncaught exception, and the producer stil
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'two', partitionCount: 2 })
   const uncaught: string[] = []
-  process.setUncaughtExceptionCaptureCallback((error) => void uncaught.push(error.message))
+  process.setUncaughtExceptionCaptureCallback((error) => void uncaught.push((error as Error).message))
   try {
     const producer = createProducer(client, {
       lingerMs: 60_000,

@@ -7,7 +7,7 @@ import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type ProducerRecord, type RecordHeaders, type SendTrace } from '../index.ts'
 import { readBack } from './read-back.ts'
 
-const channel = tracingChannel<unknown, SendTrace>('stratalog:producer:send')
+const channel = tracingChannel<SendTrace, unknown>('stratalog:producer:send')
 
 let broker: TestBroker
 let client: Client

@@ -148,7 +148,7 @@ type Property = (runs: number) => Promise<void>
 /** Under all kinds of faults and delivery timeouts, order holds, and no acknowledged record is lost or duplicated. */
 export const underFaults: Property = async (numRuns) => {
   await fc.assert(
-    fc.asyncProperty(scenarios, async (scenario) => {
+    fc.property(scenarios, async (scenario) => {
       const { sent, cluster } = await simulate(scenario, true)
       checkLogs(sent, cluster)
     }),
@@ -164,7 +164,7 @@ export const withoutFatalErrors: Property = async (numRuns) => {
     rates: { ...scenario.rates, fatal: 0 },
   }))
   await fc.assert(
-    fc.asyncProperty(scenariosWithoutFatalErrors, async (scenario) => {
+    fc.property(scenariosWithoutFatalErrors, async (scenario) => {
       const { sent, cluster } = await simulate(scenario, true)
       checkLogs(sent, cluster)
       const failure = sent.find(({ outcome }) => outcome instanceof StratalogError)
@@ -179,7 +179,7 @@ export const withoutFatalErrors: Property = async (numRuns) => {
 /** Without idempotence nothing is written twice either, because a batch whose outcome is unknown is not retried. */
 export const withoutIdempotence: Property = async (numRuns) => {
   await fc.assert(
-    fc.asyncProperty(scenarios, async ({ rates, ...scenario }) => {
+    fc.property(scenarios, async ({ rates, ...scenario }) => {
       // Freezes are disabled. A frozen broker may write a batch long after the producer has failed that batch. Only
       // sequence numbers prevent such a write from breaking the order.
       const { sent, cluster } = await simulate({ ...scenario, maxInFlight: 1, rates: { ...rates, freeze: 0 } }, false)
@@ -205,7 +205,7 @@ const GAP_AFTER_ELECTION_MS = 400
 /** After a leader crashes or freezes, delivery resumes soon after the election, without duplicates. */
 async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<void> {
   await fc.assert(
-    fc.asyncProperty(fc.integer(), fc.integer({ min: 1, max: 3 }), async (seed, partitionCount) => {
+    fc.property(fc.integer(), fc.integer({ min: 1, max: 3 }), async (seed, partitionCount) => {
       const scenario: Scenario = {
         seed,
         partitionCount,

@@ -307,13 +307,13 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
 })
 
 test('under faults and rebalances, the outputs of each input are committed once and in order', async () => {
-  await fc.assert(fc.asyncProperty(scenarios, simulate), { numRuns: RUNS, endOnFailure: true })
+  await fc.assert(fc.property(scenarios, simulate), { numRuns: RUNS, endOnFailure: true })
 })
 
 test('without faults no input is dropped', async () => {
   const calm = { loss: 0, impatience: 0, rates: NO_FAULTS, deliveryTimeoutMs: 60_000 }
   await fc.assert(
-    fc.asyncProperty(scenarios, (scenario) => simulate({ ...scenario, ...calm })),
+    fc.property(scenarios, (scenario) => simulate({ ...scenario, ...calm })),
     { numRuns: Math.ceil(RUNS / 4), endOnFailure: true },
   )
 })

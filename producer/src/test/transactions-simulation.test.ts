@@ -132,7 +132,7 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
 
 test('under broker and coordinator faults each transaction is atomic and matches its reported outcome', async () => {
   await fc.assert(
-    fc.asyncProperty(scenarios, async (scenario) => {
+    fc.property(scenarios, async (scenario) => {
       const { attempted, cluster } = await simulate(scenario)
       checkOutcomes(attempted, cluster)
     }),
@@ -143,7 +143,7 @@ test('under broker and coordinator faults each transaction is atomic and matches
 test('without faults all transactions are committed', async () => {
   const calm = { loss: 0, impatience: 0, rates: NO_FAULTS, deliveryTimeoutMs: 60_000 }
   await fc.assert(
-    fc.asyncProperty(scenarios, async (scenario) => {
+    fc.property(scenarios, async (scenario) => {
       const { attempted, cluster } = await simulate({ ...scenario, ...calm })
       checkOutcomes(attempted, cluster)
       assert.ok(attempted.every(({ outcome }) => outcome === 'committed' || outcome === 'threw'))

@@ -45,16 +45,13 @@ import { ConnectionPool } from './connection/connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './connection/data-connection.ts'
 import { HistoryTracker } from './connection/history-tracker.ts'
 import { OutageReporter } from './connection/outage-reporter.ts'
-import { isTraced } from './is-traced.ts'
 import { type DescribeOptions, MetadataCache, type MetadataResponse } from './metadata-cache.ts'
 import { Notices } from './notices.ts'
 import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from './options.ts'
 import { type TopicMetadata, toTopicMetadata } from './topic-metadata.ts'
 
 /** Tracing channel for calls, for OpenTelemetry and similar tools. The context gains `result` or `error` at the end. */
-const CALL_TRACING = tracingChannel<'stratalog:client:call', { path: string; request: unknown }>(
-  'stratalog:client:call',
-)
+const CALL_TRACING = tracingChannel<{ path: string; request: unknown }>('stratalog:client:call')
 const CALL_OPTIONS: OptionNames<ClientCallOptions> = { signal: true, timeoutMs: true, broker: true }
 
 /**
@@ -211,7 +208,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     } catch (error) {
       return Promise.reject(error)
     }
-    if (!isTraced(CALL_TRACING)) return this.#call(method, request, options)
+    if (!CALL_TRACING.hasSubscribers) return this.#call(method, request, options)
     return CALL_TRACING.tracePromise(() => this.#call(method, request, options), { path: method.path, request })
   }
 

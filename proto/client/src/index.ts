@@ -187,7 +187,6 @@ export type {
   TransactionId,
 } from './group-types.ts'
 export { tuneHeapForPayloads } from './heap-tuning.ts'
-export { isTraced } from './is-traced.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
 export { type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
 export type { ClientWarning, Notice, NoticeCode } from './notices.ts'

@@ -17,12 +17,6 @@ export type Operation =
 export type AclResourceType = 'topic' | 'group' | 'cluster' | 'transactional-id' | 'delegation-token' | 'user'
 /** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
 export type Values = (number | null)[]
-/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
-export type Values1 = (number | null)[]
-/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
-export type Values2 = (number | null)[]
-/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
-export type Values3 = (number | null)[]
 export type PartitionDetails = Partition & {
   highWatermark: number | null
   /** The offset up to which each replica has the log on disk, by broker id. */
@@ -92,7 +86,11 @@ export interface ApiError {
 }
 export interface AddPartitionsParameters {
   topic: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface AddPartitionsRequest {
@@ -342,7 +340,11 @@ export interface Place {
 }
 export interface ChangeBrokerSettingsParameters {
   brokerId: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ChangeBrokerSettingsRequest {
@@ -356,12 +358,20 @@ export interface ChangeList {
   changes: Change[]
 }
 export interface ChangeQuotasParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ChangeReplicationFactorParameters {
   topic: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ChangeSettingsRequest {
@@ -372,12 +382,20 @@ export interface ChangeSettingsRequest {
   unset?: string[]
 }
 export interface ChangeSharedSettingsParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ChangeTopicSettingsParameters {
   topic: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface CheckAccessParameters {
@@ -386,9 +404,12 @@ export interface CheckAccessParameters {
   operation: Operation
   resourceType: AclResourceType
   resourceName: string
+  /** @default "127.0.0.1" */
   host: string
 }
-export interface CheckBucketParameters {}
+export interface CheckBucketParameters {
+  [k: string]: never
+}
 export interface Cluster {
   clusterId: string
   /** A random id generated when the cluster was created. It distinguishes clusters with the same cluster id. */
@@ -479,11 +500,19 @@ export interface FailureTolerance {
   zones: number | null
 }
 export interface CreateAclsParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface CreateTopicParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface CreateTopicRequest {
@@ -496,7 +525,11 @@ export interface CreateTopicRequest {
 }
 export interface DecommissionBrokerParameters {
   brokerId: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 /** A schedule, or a job that runs once and is not in its queue yet. */
@@ -528,7 +561,11 @@ export interface DelayedJobList {
   nextPageToken: string | null
 }
 export interface DeleteAclsParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface DeleteGroupParameters {
@@ -562,16 +599,28 @@ export interface DeleteRecordsParameters {
   before: string
   /** The expected topic id. Nothing is deleted if the topic now has a different one. */
   topicId?: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface DeleteTopicParameters {
   topic: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
   /** The expected topic id. Nothing is deleted if the topic now has a different one. */
   topicId?: string
-  /** Whether to delete the topic without a grace period. */
+  /**
+   * Whether to delete the topic without a grace period.
+   *
+   * @default false
+   */
   permanent: boolean
 }
 export interface DeletedTopic {
@@ -589,9 +638,15 @@ export interface DeletedTopic {
 export interface DeletedTopicList {
   topics: DeletedTopic[]
 }
-export interface DescribeApiParameters {}
+export interface DescribeApiParameters {
+  [k: string]: never
+}
 export interface DescribeBalanceParameters {
-  /** Include the moves that a balancing round would make now. */
+  /**
+   * Include the moves that a balancing round would make now.
+   *
+   * @default false
+   */
   withPlan: boolean
 }
 export interface DescribeBrokerSettingsParameters {
@@ -601,7 +656,9 @@ export interface DescribeBucketParameters {
   /** Defaults to all tiered topics. */
   topic?: string
 }
-export interface DescribeClusterParameters {}
+export interface DescribeClusterParameters {
+  [k: string]: never
+}
 export interface DescribeGroupParameters {
   group: string
 }
@@ -617,10 +674,18 @@ export interface DescribeQueueParameters {
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
-export interface DescribeQuorumParameters {}
-export interface DescribeSessionParameters {}
-export interface DescribeSharedSettingsParameters {}
-export interface DescribeSitesParameters {}
+export interface DescribeQuorumParameters {
+  [k: string]: never
+}
+export interface DescribeSessionParameters {
+  [k: string]: never
+}
+export interface DescribeSharedSettingsParameters {
+  [k: string]: never
+}
+export interface DescribeSitesParameters {
+  [k: string]: never
+}
 export interface DescribeTableParameters {
   topic: string
 }
@@ -637,11 +702,19 @@ export interface DownloadValueParameters {
 }
 export interface DrainBrokerParameters {
   brokerId: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface DrainRequest {
-  /** Even if partitions lose their quorum when the broker stops. */
+  /**
+   * Even if partitions lose their quorum when the broker stops.
+   *
+   * @default false
+   */
   force?: boolean
 }
 export interface EndJobParameters {
@@ -667,11 +740,16 @@ export interface FailJobParameters {
   job: string
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
+  /** @default "" */
   reason: string
 }
 export interface FollowRecordsParameters {
   topic: string
-  /** Such as `key=C-20* amount>500`; see searches. */
+  /**
+   * Such as `key=C-20* amount>500`; see searches.
+   *
+   * @default ""
+   */
   filter: string
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -682,7 +760,11 @@ export interface FollowRecordsParameters {
 }
 export interface ForkTopicParameters {
   topic: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ForkTopicRequest {
@@ -715,7 +797,15 @@ export interface JobEntry {
   lockedUntilMs?: number
   retryAtMs?: number
   /** The last value that its current worker reported. */
-  progress?: {} | unknown[] | string | number | boolean | null
+  progress?:
+    | {
+        [k: string]: unknown
+      }
+    | unknown[]
+    | string
+    | number
+    | boolean
+    | null
   /** The error message of its last failed attempt. */
   lastError?: string
   key?: string | null
@@ -861,16 +951,27 @@ export interface History {
   recordsInPerSecond: Values
   bytesInPerSecond: Values
   bytesOutPerSecond: Values
-  writeP99Ms: Values1
-  lagMs: Values2
-  lagRecords: Values3
+  /** The 99th percentile of batch acknowledgement latency at the slowest broker. For brokers and the cluster only. */
+  writeP99Ms: Values
+  /** The time lag of the slowest group. */
+  lagMs: Values
+  /** The largest record lag of any group. */
+  lagRecords: Values
 }
 export interface IsCaughtUpParameters {
-  /** Checks the replicas even if they have caught up before. */
+  /**
+   * Checks the replicas even if they have caught up before.
+   *
+   * @default false
+   */
   recheck: boolean
 }
-export interface IsLiveParameters {}
-export interface IsReadyParameters {}
+export interface IsLiveParameters {
+  [k: string]: never
+}
+export interface IsReadyParameters {
+  [k: string]: never
+}
 export interface Job {
   /** The handle with which to settle the job. It differs for each attempt. */
   job: string
@@ -918,14 +1019,15 @@ export interface JobRemoval {
 }
 export interface KeepBrokerParameters {
   brokerId: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface KeyAppendRequest {
-  /**
-   * @minItems 1
-   * @maxItems 10000
-   */
+  /** @maxItems 10000 */
   records: [NewRecord, ...NewRecord[]]
 }
 /**
@@ -938,14 +1040,10 @@ export interface NewRecord {
   /** Defaults to the key's partition, or to any partition without a key. */
   partition?: number | null
   /** Text or other JSON. */
-  key?: {
-    [k: string]: unknown
-  }
+  key?: unknown
   keyBase64?: string
   /** Text or other JSON. */
-  value?: {
-    [k: string]: unknown
-  }
+  value?: unknown
   valueBase64?: string
   headers?: Header[]
   /** ms since 1970; defaults to now. */
@@ -1083,60 +1181,114 @@ export interface WrittenRecord {
   durability?: 'memory' | 'replicated' | 'fsynced'
   error?: ApiError
 }
-export interface ListAclsParameters {}
+export interface ListAclsParameters {
+  [k: string]: never
+}
 export interface ListChangesParameters {
+  /** @default 50 */
   limit: number
 }
 export interface ListDelayedJobsParameters {
   queue: string
+  /** @default 100 */
   count: number
-  /** `nextPageToken` of the previous page. */
+  /**
+   * `nextPageToken` of the previous page.
+   *
+   * @default ""
+   */
   pageToken: string
 }
-export interface ListDeletedTopicsParameters {}
-export interface ListGroupsParameters {}
+export interface ListDeletedTopicsParameters {
+  [k: string]: never
+}
+export interface ListGroupsParameters {
+  [k: string]: never
+}
 export interface ListJobsParameters {
   queue: string
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
   state?: 'ready' | 'taken' | 'delayed'
+  /** @default 100 */
   count: number
-  /** The `nextPageToken` of the previous page. */
+  /**
+   * The `nextPageToken` of the previous page.
+   *
+   * @default ""
+   */
   pageToken: string
 }
 export interface ListPartitionsParameters {
   topic: string
 }
-export interface ListQueuesParameters {}
-export interface ListQuotasParameters {}
+export interface ListQueuesParameters {
+  [k: string]: never
+}
+export interface ListQuotasParameters {
+  [k: string]: never
+}
 export interface ListSchedulesParameters {
   queue: string
+  /** @default 100 */
   count: number
-  /** `nextPageToken` of the previous page. */
+  /**
+   * `nextPageToken` of the previous page.
+   *
+   * @default ""
+   */
   pageToken: string
 }
-export interface ListTablesParameters {}
+export interface ListTablesParameters {
+  [k: string]: never
+}
 export interface ListTopicGroupsParameters {
   topic: string
 }
 export interface ListTopicsParameters {
-  /** Words that the name must contain, ignoring case. */
+  /**
+   * Words that the name must contain, ignoring case.
+   *
+   * @default ""
+   */
   q: string
-  /** Descending, except by name. `rate` is the byte rate of writes, and `lag` is the time lag of the slowest group. */
+  /**
+   * Descending, except by name. `rate` is the byte rate of writes, and `lag` is the time lag of the slowest group.
+   *
+   * @default "name"
+   */
   sort: 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
+  /** @default 0 */
   offset: number
+  /** @default 1000 */
   limit: number
-  /** Whether to include internal topics. */
+  /**
+   * Whether to include internal topics.
+   *
+   * @default false
+   */
   internal: boolean
 }
-export interface ListTransactionsParameters {}
+export interface ListTransactionsParameters {
+  [k: string]: never
+}
 export interface ListTrendsParameters {
-  /** At most 200. */
+  /**
+   * At most 200.
+   *
+   * @default ""
+   */
   topics: string
-  /** At most 200. */
+  /**
+   * At most 200.
+   *
+   * @default ""
+   */
   groups: string
 }
-export interface ListUsersParameters {}
+export interface ListUsersParameters {
+  [k: string]: never
+}
 export interface LiveRecords {
   /** Oldest first within each partition. Long values are truncated; see `valueBytes`. */
   records: Record[]
@@ -1148,8 +1300,12 @@ export interface LiveRecords {
 export interface Liveness {
   status: 'ok'
 }
-export interface LogInParameters {}
-export interface LogOutParameters {}
+export interface LogInParameters {
+  [k: string]: never
+}
+export interface LogOutParameters {
+  [k: string]: never
+}
 export interface LoginRequest {
   user: string
   password: string
@@ -1157,7 +1313,11 @@ export interface LoginRequest {
 export interface MovePartitionParameters {
   topic: string
   partition: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface MoveRequest {
@@ -1242,11 +1402,14 @@ export interface PartitionStandby {
 export interface PasswordRequest {
   password: string
 }
-export interface PauseBalancingParameters {}
+export interface PauseBalancingParameters {
+  [k: string]: never
+}
 export interface PeekJobsParameters {
   queue: string
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
+  /** @default 10 */
   count: number
 }
 export interface Placement {
@@ -1263,7 +1426,11 @@ export interface PurgeTopicParameters {
   topic: string
   /** Required if several deleted topics have this name. */
   topicId?: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface PutAnswer {
@@ -1280,15 +1447,35 @@ export interface PutJobParameters {
   key?: string
   /** If this job creates the queue, setting a priority creates it with priorities. */
   priority?: 'high' | 'normal' | 'low'
-  /** The delay before the job is enqueued. */
+  /**
+   * The delay before the job is enqueued.
+   *
+   * @default 0
+   */
   delayMs: number
-  /** The interval of a recurring job; 0 runs it once. */
+  /**
+   * The interval of a recurring job; 0 runs it once.
+   *
+   * @default 0
+   */
   everyMs: number
-  /** The cron schedule of a recurring job, such as `0 8 * * 1-5`. */
+  /**
+   * The cron schedule of a recurring job, such as `0 8 * * 1-5`.
+   *
+   * @default ""
+   */
   cron: string
-  /** The time zone for `cron`, such as Europe/Berlin. Defaults to UTC. */
+  /**
+   * The time zone for `cron`, such as Europe/Berlin. Defaults to UTC.
+   *
+   * @default ""
+   */
   timeZone: string
-  /** A job is dropped if one with the same id was enqueued in the last five minutes. A delayed job replaces the waiting job with the same id. */
+  /**
+   * A job is dropped if one with the same id was enqueued in the last five minutes. A delayed job replaces the waiting job with the same id.
+   *
+   * @default ""
+   */
   id: string
   /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
   header?: string[]
@@ -1392,6 +1579,7 @@ export interface QuotaRequest {
 }
 export interface ReadActivityParameters {
   topic: string
+  /** @default 100 */
   parts: number
 }
 export interface ReadAnswer {
@@ -1402,6 +1590,7 @@ export interface ReadAnswer {
   endOffset: number
 }
 export interface ReadHistoryParameters {
+  /** @default 60 */
   minutes: number
   brokerId?: number
   topic?: string
@@ -1421,10 +1610,19 @@ export interface ReadKeyHistoryParameters {
   keySchemaId?: number
   /** The key's Protobuf message; defaults to the first. */
   keyMessage?: string
-  /** The first version to return. */
+  /**
+   * The first version to return.
+   *
+   * @default 0
+   */
   fromVersion: number
-  /** Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed. */
+  /**
+   * Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed.
+   *
+   * @default false
+   */
   allowIncomplete: boolean
+  /** @default 100 */
   limit: number
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1435,7 +1633,11 @@ export interface ReadKeyHistoryParameters {
 }
 export interface ReadLinesParameters {
   topic: string
-  /** Such as `key=C-20* amount>500`; see searches. */
+  /**
+   * Such as `key=C-20* amount>500`; see searches.
+   *
+   * @default ""
+   */
   filter: string
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1443,9 +1645,17 @@ export interface ReadLinesParameters {
    *
    */
   decode?: 'json' | 'text'
-  /** `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`. */
+  /**
+   * `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`.
+   *
+   * @default "earliest"
+   */
   from: string
-  /** Whether to keep streaming new records. */
+  /**
+   * Whether to keep streaming new records.
+   *
+   * @default false
+   */
   follow: boolean
 }
 export interface ReadLongKeyHistoryParameters {
@@ -1458,10 +1668,19 @@ export interface ReadLongKeyHistoryParameters {
   keySchemaId?: number
   /** The key's Protobuf message; defaults to the first. */
   keyMessage?: string
-  /** The first version to return. */
+  /**
+   * The first version to return.
+   *
+   * @default 0
+   */
   fromVersion: number
-  /** Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed. */
+  /**
+   * Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed.
+   *
+   * @default false
+   */
   allowIncomplete: boolean
+  /** @default 100 */
   limit: number
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1470,7 +1689,9 @@ export interface ReadLongKeyHistoryParameters {
    */
   decode?: 'json' | 'text'
 }
-export interface ReadMetricsParameters {}
+export interface ReadMetricsParameters {
+  [k: string]: never
+}
 export interface ReadRecordParameters {
   topic: string
   partition: number
@@ -1484,11 +1705,21 @@ export interface ReadRecordParameters {
 }
 export interface ReadRecordsParameters {
   topic: string
+  /** @default 0 */
   partition: number
-  /** An offset, `earliest`, `latest`, or a time such as `2026-01-14T03:07:00Z`. */
+  /**
+   * An offset, `earliest`, `latest`, or a time such as `2026-01-14T03:07:00Z`.
+   *
+   * @default "earliest"
+   */
   from: string
+  /** @default 100 */
   limit: number
-  /** How long to wait while there is no record. */
+  /**
+   * How long to wait while there is no record.
+   *
+   * @default 0
+   */
   waitMs: number
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1503,7 +1734,8 @@ export interface RecordDeletion {
   endOffset: number
 }
 export interface RecordDetails {
-  record: Record1
+  /** A value larger than 1 MiB is truncated; see `valueBytes`. */
+  record: Record
   batch: BatchFacts
   previousOffset: number | null
   nextOffset: number | null
@@ -1511,38 +1743,6 @@ export interface RecordDetails {
   groups: RecordReader[]
   /** Why groups may be missing. */
   problems: ApiError[]
-}
-/** A value larger than 1 MiB is truncated; see `valueBytes`. */
-export interface Record1 {
-  partition: number
-  offset: number
-  /** ms since 1970. */
-  timestamp: number | null
-  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
-  key?: string | null
-  keyBase64?: string
-  /** The schema with which the key was decoded. */
-  keySchemaId?: number
-  /** Replaces `keySchemaId` if the record names its schema by GUID. */
-  keySchemaGuid?: string
-  /** The Protobuf message, unless it is the first of its schema. */
-  keyMessage?: string
-  /** The reason why the key was not decoded although it begins with a schema id. */
-  keyError?: string
-  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
-  value?: string | null
-  valueBase64?: string
-  /** The schema with which the value was decoded. */
-  valueSchemaId?: number
-  /** Replaces `valueSchemaId` if the record names its schema by GUID. */
-  valueSchemaGuid?: string
-  /** The Protobuf message, unless it is the first of its schema. */
-  valueMessage?: string
-  /** The reason why the value was not decoded although it begins with a schema id. */
-  valueError?: string
-  headers?: Header[]
-  /** The full length of the value, if `value` is truncated. */
-  valueBytes?: number
 }
 export interface RecordReader {
   group: string
@@ -1571,7 +1771,11 @@ export interface RemoveJobParameters {
 }
 export interface RemoveUserParameters {
   user: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ReplicationFactorChange {
@@ -1592,7 +1796,11 @@ export interface RequestJobParameters {
   queue: string
   /** Jobs with the same key go to the same partition. */
   key?: string
-  /** How long to wait for the reply. */
+  /**
+   * How long to wait for the reply.
+   *
+   * @default 30000
+   */
   timeoutMs: number
   /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
   header?: string[]
@@ -1604,7 +1812,11 @@ export interface ResetAnswer {
 }
 export interface ResetOffsetsParameters {
   group: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface ResetRequest {
@@ -1618,7 +1830,9 @@ export interface TopicPartitions {
   /** Defaults to all partitions. */
   partitions?: number[]
 }
-export interface ResumeBalancingParameters {}
+export interface ResumeBalancingParameters {
+  [k: string]: never
+}
 export interface RetryJobParameters {
   queue: string
   /** The job handle that was returned when the job was taken. */
@@ -1644,7 +1858,11 @@ export interface SearchAnswer {
 }
 export interface SearchRecordsParameters {
   topic: string
-  /** Such as `key=C-20* amount>500`; see searches. */
+  /**
+   * Such as `key=C-20* amount>500`; see searches.
+   *
+   * @default ""
+   */
   filter: string
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1656,6 +1874,7 @@ export interface SearchRecordsParameters {
   cursor?: string
   /** Starts in each partition before the first record at or after this time, such as `2026-01-14T03:07:00Z`. */
   before?: string
+  /** @default 100 */
   limit: number
 }
 export interface Session {
@@ -1676,9 +1895,17 @@ export interface Session {
 }
 export interface SetPasswordParameters {
   user: string
-  /** If false an existing user is an error. */
+  /**
+   * If false an existing user is an error.
+   *
+   * @default true
+   */
   replace: boolean
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface Setting {
@@ -1748,8 +1975,12 @@ export interface SiteSwitch {
   /** What an operator must do; null if the switch continues by itself. */
   hint: string | null
 }
-export interface StartBalancingParameters {}
-export interface SwitchSiteParameters {}
+export interface StartBalancingParameters {
+  [k: string]: never
+}
+export interface SwitchSiteParameters {
+  [k: string]: never
+}
 export interface SwitchSiteRequest {
   /** The site that becomes active. */
   site: string
@@ -1757,7 +1988,11 @@ export interface SwitchSiteRequest {
 export interface SyncBucketParameters {
   /** Defaults to all topics that upload. */
   topic?: string
-  /** Uploads continue after a timeout. */
+  /**
+   * Uploads continue after a timeout.
+   *
+   * @default 600000
+   */
   timeoutMs: number
 }
 export interface SyncedPartition {
@@ -1908,7 +2143,11 @@ export interface TailMessage {
 }
 export interface TailRecordsParameters {
   topic: string
-  /** Such as `key=C-20* amount>500`; see searches. */
+  /**
+   * Such as `key=C-20* amount>500`; see searches.
+   *
+   * @default ""
+   */
   filter: string
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1916,16 +2155,26 @@ export interface TailRecordsParameters {
    *
    */
   decode?: 'json' | 'text'
-  /** `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`. */
+  /**
+   * `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`.
+   *
+   * @default "latest"
+   */
   from: string
 }
 export interface TakeJobsParameters {
   queue: string
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
+  /** @default 1 */
   count: number
-  /** How long to wait for a job. */
+  /**
+   * How long to wait for a job.
+   *
+   * @default 0
+   */
   waitMs: number
+  /** @default 30000 */
   lockMs: number
 }
 export interface Topic {
@@ -2045,12 +2294,20 @@ export interface UndeleteTopicParameters {
   topicId?: string
   /** The name to restore it under; defaults to its former name. */
   newName?: string
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface UndrainBrokerParameters {
   brokerId: number
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface Upgrade {
@@ -2058,7 +2315,11 @@ export interface Upgrade {
   previousFeatureLevel: number
 }
 export interface UpgradeClusterParameters {
-  /** Validate and describe the change without applying it. */
+  /**
+   * Validate and describe the change without applying it.
+   *
+   * @default false
+   */
   dryRun: boolean
 }
 export interface UpgradeRequest {
@@ -2072,7 +2333,9 @@ export interface User {
 export interface UserList {
   users: User[]
 }
-export interface WatchChangesParameters {}
+export interface WatchChangesParameters {
+  [k: string]: never
+}
 export interface WriteAnswer {
   /** In the order of the request. */
   records: WrittenRecord[]
@@ -2123,6 +2386,7 @@ export interface WriteRecordsParameters {
 export interface WriteRequest {
   /** @maxItems 10000 */
   records: NewRecord[]
+  /** @default "all" */
   acks?: 'all' | 'leader'
 }
 export interface WriteValueParameters {
@@ -2134,7 +2398,11 @@ export interface WriteValueParameters {
   partition?: number
   /** ms since 1970; defaults to now. */
   timestamp?: number
-  /** Request headers to copy to the record, such as `content-type,x-github-event`. */
+  /**
+   * Request headers to copy to the record, such as `content-type,x-github-event`.
+   *
+   * @default ""
+   */
   headers: string
 }
 /** `null`: no body; as an answer also what is not JSON. */

@@ -33,14 +33,14 @@ test('numbers are compared by all of their digits, however they are written', ()
     assert.equal(isDecimal(text), false, text)
 })
 
-test('integers are compared as bigints are, and other numbers as doubles where those differ', () => {
-  fc.assert(
+test('integers are compared as bigints are, and other numbers as doubles where those differ', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(), fc.bigInt(), (a, b) => {
       assert.equal(Math.sign(compareDecimals(String(a), String(b))), a < b ? -1 : a > b ? 1 : 0)
     }),
   )
   const double = fc.double({ noNaN: true, noDefaultInfinity: true })
-  fc.assert(
+  await fc.assert(
     fc.property(double, double, (a, b) => {
       assert.equal(Math.sign(compareDecimals(JSON.stringify(a), JSON.stringify(b))), a < b ? -1 : a > b ? 1 : 0)
     }),

@@ -32,8 +32,8 @@ test('array items keep their source text', () => {
   assert.deepEqual(jsonItems('[ ]'), [])
 })
 
-test('any object has the members that JSON.parse finds', () => {
-  fc.assert(
+test('any object has the members that JSON.parse finds', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.constantFrom(0, 1, 2), (object, indent) => {
       const found = jsonMembers(JSON.stringify(object, null, indent))
       const parsed = found.map(({ name, text }) => [name, JSON.parse(text)])
@@ -55,8 +55,8 @@ test('big integers, exact decimals, duplicate names, __proto__ and lone surrogat
   )
 })
 
-test('any value is laid out as JSON.stringify does it', () => {
-  fc.assert(
+test('any value is laid out as JSON.stringify does it', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary-ascii' }), (value) => {
       const [compact, indented] = [JSON.stringify(value), JSON.stringify(value, null, 2)]
       assert.equal(indentedJson(compact), indented)

@@ -128,7 +128,7 @@ test('the output of our own encoders is accepted', async () => {
     .array(run, { minLength: 1, maxLength: 6 })
     .map((runs) => join(...runs.map(([bytes, times]) => Buffer.alloc(bytes.length * times, bytes))))
   await fc.assert(
-    fc.asyncProperty(content, async (input) => {
+    fc.property(content, async (input) => {
       for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
         assert.ok((await checked(codec, compressSync(codec, input))).equals(input))
       }

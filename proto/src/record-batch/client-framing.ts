@@ -135,7 +135,7 @@ function zstdFrameEnd(section: Buffer, start: number): number {
   const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >>> 6]!
   const checksumBytes = descriptor & 4
   let at = start + 5 + windowBytes + dictionaryBytes + contentSizeBytes
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = section.readUIntLE(checkedEnd(at + 3) - 3, 3)
     isLast = (header & 1) === 1
     at += 3 + (((header >>> 1) & 3) === ZSTD_RLE_BLOCK ? 1 : header >>> 3)

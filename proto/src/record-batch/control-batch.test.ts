@@ -14,8 +14,8 @@ import { decodeBatchSync } from './decode.ts'
 
 const ids = fc.array(fc.nat(2 ** 31 - 1), { maxLength: 200 })
 
-test('leader changes round-trip', () => {
-  fc.assert(
+test('leader changes round-trip', async () => {
+  await fc.assert(
     fc.property(fc.nat(2 ** 31 - 1), ids, ids, (leaderId, voterIds, grantingVoterIds) => {
       const change = { leaderId, voterIds, grantingVoterIds }
       const batch = encodeLeaderChange({ ...change, timestamp: 17 })
@@ -24,9 +24,9 @@ test('leader changes round-trip', () => {
   )
 })
 
-test('voter sets round-trip, including joint configurations', () => {
+test('voter sets round-trip, including joint configurations', async () => {
   const context = fc.option(fc.uint8Array().map((bytes) => Buffer.from(bytes)))
-  fc.assert(
+  await fc.assert(
     fc.property(
       ids,
       ids,
@@ -42,9 +42,9 @@ test('voter sets round-trip, including joint configurations', () => {
   )
 })
 
-test('record deletions round-trip, and inconsistent ones are rejected', () => {
+test('record deletions round-trip, and inconsistent ones are rejected', async () => {
   const offset = fc.nat(Number.MAX_SAFE_INTEGER)
-  fc.assert(
+  await fc.assert(
     fc.property(offset, offset, (one, other) => {
       const deletion = { beforeOffset: Math.max(one, other), batchOffset: Math.min(one, other) }
       const batch = encodeRecordsDeleted({ ...deletion, timestamp: 17 })
@@ -86,13 +86,13 @@ test('other control record types are identified by number', () => {
   })
 })
 
-test('truncated and random control records throw only CorruptMessageError', () => {
+test('truncated and random control records throw only CorruptMessageError', async () => {
   const record = decodeBatchSync(encodeVoters({ voterIds: [1, 2], outgoingVoterIds: [3], timestamp: 1 })).next()!
   for (let end = 0; end < record.value!.length; end++) {
     const cut = { key: record.key, value: record.value!.subarray(0, end) }
     assert.throws(() => decodeControlRecord(cut), CorruptMessageError)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('00000002', '00000006', '', 'ffff0002'), fc.uint8Array(), (key, value) => {
       try {
         decodeControlRecord({ key: Buffer.from(key, 'hex'), value: Buffer.from(value) })

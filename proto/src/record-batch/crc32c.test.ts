@@ -18,9 +18,9 @@ test('the vectors of RFC 3720 B.4 and the usual check value', () => {
   }
 })
 
-test('native and JavaScript agree on every range and continue from a seed', () => {
+test('native and JavaScript agree on every range and continue from a seed', async () => {
   const bytes = fc.uint8Array({ minLength: 0, maxLength: 3000, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.nat(3000), fc.nat(3000), (input, a, b) => {
       const end = Math.min(input.length, Math.max(a, b))
       const start = Math.min(end, a, b)

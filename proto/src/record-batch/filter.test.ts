@@ -34,8 +34,8 @@ const recordArbitrary = fc.record({
   timestamp: fc.integer({ min: -1, max: 2 ** 45 }),
 })
 
-test('the remaining records and the offsets of the batch are unchanged', () => {
-  fc.assert(
+test('the remaining records and the offsets of the batch are unchanged', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(recordArbitrary, fc.boolean()), { minLength: 1, maxLength: 12 }),
       fc.constantFrom(...CODECS),

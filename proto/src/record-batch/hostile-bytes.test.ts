@@ -34,12 +34,12 @@ const hostile = fc.oneof(flipped, cut, spliced, stuffed, random)
 
 describe('hostile bytes', () => {
   test('without further changes', async () => {
-    await fc.assert(fc.asyncProperty(hostile, survives), { numRuns: 500 })
+    await fc.assert(fc.property(hostile, survives), { numRuns: 500 })
   })
 
   test('with length and CRC corrected, so that they reach the deeper layers', async () => {
     const resealed = hostile.filter((bytes) => bytes.length >= 61).map(reseal)
-    await fc.assert(fc.asyncProperty(resealed, survives), { numRuns: 1000 })
+    await fc.assert(fc.property(resealed, survives), { numRuns: 1000 })
   })
 })
 

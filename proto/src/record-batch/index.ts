@@ -2,7 +2,6 @@
 export { AbortedBatches } from './aborted-batches.ts'
 export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
-export { nodeZstd } from './compression/zstd.ts'
 export { checkCodec, compressSync, DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
 export { decodeControlRecord, encodeLeaderChange, encodeRecordsDeleted, encodeVoters } from './control-batch.ts'
 export { CorruptMessageError } from './corrupt-message-error.ts'

@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { readInt64, writeInt64 } from './int64.ts'
 
-test('safe integers are written as BigInt would write them and read back', () => {
-  fc.assert(
+test('safe integers are written as BigInt would write them and read back', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.maxSafeInteger(), fc.integer({ min: -3, max: 3 })), (value) => {
       const buffer = Buffer.alloc(8)
       writeInt64(buffer, 0, value)

@@ -34,7 +34,7 @@ describe('round trip', () => {
   for (const codec of NAMES) {
     test(codec, async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(recordInput, { minLength: 1, maxLength: 30 }), async (inputs) => {
+        fc.property(fc.array(recordInput, { minLength: 1, maxLength: 30 }), async (inputs) => {
           const builder = new RecordBatchBuilder({ codec, initialBytes: 64 })
           for (const [index, input] of inputs.entries()) {
             const before = builder.sizeBytes

@@ -23,8 +23,8 @@ function batchOf(
   return builder.buildSync()
 }
 
-test('property: valid records without headers are recognised', () => {
-  fc.assert(
+test('property: valid records without headers are recognised', async () => {
+  await fc.assert(
     fc.property(records, fc.boolean(), (given, needsKeys) => {
       const batch = batchOf(given)
       const isPlain = given.every(({ key, hasHeader }) => !hasHeader && (key !== null || !needsKeys))
@@ -34,9 +34,9 @@ test('property: valid records without headers are recognised', () => {
   )
 })
 
-test('property: after any mutation, skimming accepts nothing that the full check rejects', () => {
+test('property: after any mutation, skimming accepts nothing that the full check rejects', async () => {
   const change = fc.tuple(fc.double({ min: 0, max: 0.999, noNaN: true }), fc.integer({ min: 0, max: 255 }))
-  fc.assert(
+  await fc.assert(
     fc.property(
       records,
       fc.array(change, { minLength: 1, maxLength: 3 }),

@@ -10,8 +10,8 @@ import { stampBatch } from './stamp.ts'
 import { abortedTransactionIn, encodeTransactionMarker, transactionMarkerIn } from './transaction-marker.ts'
 import { validateBatch } from './validate.ts'
 
-test('markers round-trip, and are control batches of their producer', () => {
-  fc.assert(
+test('markers round-trip, and are control batches of their producer', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(Number.MAX_SAFE_INTEGER),
       fc.nat(0x7fff),

@@ -38,14 +38,14 @@ test('varints have the bytes that Kafka ByteUtils writes', () => {
   assert.equal(written(writeUnsignedVarint, 2 ** 32 - 1), 'ffffffff0f')
 })
 
-test('every int32 and safe integer round-trips, in the predicted number of bytes', () => {
-  fc.assert(
+test('every int32 and safe integer round-trips, in the predicted number of bytes', async () => {
+  await fc.assert(
     fc.property(fc.integer(), (value) => {
       assert.equal(reader(written(writeVarint, value)).readVarint(), value)
       assert.equal(written(writeVarint, value).length / 2, varintSizeBytes(value))
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(safeInteger, (value) => {
       assert.equal(reader(written(writeVarlong, value)).readVarlong(), value)
       assert.equal(written(writeVarlong, value).length / 2, varlongSizeBytes(value))

@@ -39,7 +39,7 @@ test('responses are reassembled however the network fragments them', () => {
     const received: stratalog.v1.FetchResponse.$Properties[] = []
     const reader = new DataFrameReader(BATCH_BYTES_MAX, (response) => received.push(response))
     const pieceMax = 10 ** random.integer(1, 6)
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const piece = bytes.subarray(at, at + random.integer(1, pieceMax + 1))
       if (run % 2 === 0) {
         const count = piece.copy(reader.place())

@@ -45,7 +45,7 @@ export class PartReader {
 
   /** Processes bytes that were read into another buffer, by copying them. */
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length && this.#part !== null; ) {
+    for (let at = 0; at < bytes.length && this.#part !== null;) {
       const count = Math.min(bytes.length - at, this.#part.length - this.#filledBytes)
       this.#part.set(bytes.subarray(at, at + count), this.#filledBytes)
       at += count

@@ -116,7 +116,7 @@ export function decodeJournalFrame(
   if (used < JOURNAL_FRAME_HEADER_BYTES || used > bytes.length) return null
   if (bytes.readUInt32BE(0) !== crc32c(bytes, FRAME.id, used)) return null
   const entries: FrameEntry[] = []
-  for (let at = JOURNAL_FRAME_HEADER_BYTES; at < used; ) {
+  for (let at = JOURNAL_FRAME_HEADER_BYTES; at < used;) {
     const token = bytes.toString('hex', at, at + JOURNAL_ID_BYTES)
     const position = bytes.readUIntBE(at + ENTRY.position, UINT48_BYTES)
     const sizeBytes = bytes.readUInt32BE(at + ENTRY.length)

@@ -84,7 +84,7 @@ export async function readJournalEntry(journal: SegmentBytes, entry: IndexedEntr
 async function readFrames(journal: SegmentBytes, id: string): Promise<IndexedFrame[]> {
   const frames: IndexedFrame[] = []
   const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, journal.sizeBytes))
-  for (let chunkPosition = JOURNAL_BLOCK_BYTES, isLastChunk = false; !isLastChunk; ) {
+  for (let chunkPosition = JOURNAL_BLOCK_BYTES, isLastChunk = false; !isLastChunk;) {
     const chunk = buffer.subarray(0, await journal.read(buffer, chunkPosition))
     isLastChunk = chunk.length < CHUNK_BYTES
     // A frame that may extend beyond the chunk is decoded from the next one.

@@ -4,7 +4,6 @@
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { whenAborted } from '../waiting/abort.ts'
-import { type Resolvers, withResolvers } from '../with-resolvers.ts'
 import { fromPlainError } from './plain-error.ts'
 import type { EventMessage, FromTaskWorker, ToTaskWorker } from './serve-tasks.ts'
 import { startWorker } from './start-worker.ts'
@@ -32,7 +31,7 @@ export interface TaskOptions<Progress> {
 export class TaskThread<Request extends object, Result, Progress = never> {
   readonly #entry: URL
   readonly #options: TaskThreadOptions
-  readonly #tasks = new Map<number, Resolvers<Result> & Pick<TaskOptions<Progress>, 'onProgress'>>()
+  readonly #tasks = new Map<number, PromiseWithResolvers<Result> & Pick<TaskOptions<Progress>, 'onProgress'>>()
   #worker: Worker | null = null
   #nextId = 0
   #idleTimer: NodeJS.Timeout | undefined
@@ -54,7 +53,7 @@ export class TaskThread<Request extends object, Result, Progress = never> {
     const worker = this.start()
     const id = this.#nextId++
     worker.postMessage({ id, request } satisfies ToTaskWorker<Request>, transfer)
-    const task = { ...withResolvers<Result>(), onProgress }
+    const task = { ...Promise.withResolvers<Result>(), onProgress }
     this.#tasks.set(id, task)
     worker.ref()
     const stopListening = whenAborted(signal, () => worker.postMessage({ id } satisfies ToTaskWorker<Request>))

@@ -3,7 +3,6 @@
  * directories, and skip reasons.
  */
 
-export { collect } from './collect.ts'
 export { completes, NEVER_MS } from './deadline.ts'
 export { eventually, until } from './polling.ts'
 export { type TestRandom, testRandom } from './random.ts'

@@ -12,15 +12,15 @@ test('a random stream depends on its name and seed only', () => {
   assert.deepEqual(new Set(Array.from({ length: 100 }, () => integer(2, 5))), new Set([2, 3, 4]))
 })
 
-test('a property is checked with the same values each time, as many as the depth requires', () => {
-  const valuesOfRun = (): number[] => {
+test('a property is checked with the same values each time, as many as the depth requires', async () => {
+  const valuesOfRun = async (): Promise<number[]> => {
     const values: number[] = []
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (value) => void values.push(value)),
       { numRuns: 20 },
     )
     return values
   }
-  assert.equal(valuesOfRun().length, scaled(20))
-  assert.deepEqual(valuesOfRun(), valuesOfRun())
+  assert.equal((await valuesOfRun()).length, scaled(20))
+  assert.deepEqual(await valuesOfRun(), await valuesOfRun())
 })

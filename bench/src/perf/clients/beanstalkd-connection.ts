@@ -58,7 +58,7 @@ export class BeanstalkdConnection {
 
   private constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       for (const reply of this.#splitter.push(chunk)) this.#waiters.shift()?.resolve(reply)
     })
     socket.on('error', (error) => this.#fail(error))

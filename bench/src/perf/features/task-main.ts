@@ -171,7 +171,7 @@ const TASKS = {
     await http('activity')
     return async () => {
       let count = 0
-      for (let cursor: string | null = ''; cursor !== null; ) {
+      for (let cursor: string | null = ''; cursor !== null;) {
         const query: URLSearchParams = new URLSearchParams({ filter: detail, ...(cursor !== '' && { cursor }) })
         const page = await http<{ records: unknown[]; cursor: string | null }>(`search?${query}`)
         count += page.records.length

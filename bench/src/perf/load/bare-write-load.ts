@@ -39,7 +39,7 @@ async function writeReplica(
   isSynced: boolean,
 ): Promise<void> {
   await using file = await open(path, 'w')
-  for (let written = 0; written < totalBytes; ) {
+  for (let written = 0; written < totalBytes;) {
     const group = takeGroup(batches, totalBytes - written)
     const { bytesWritten } = await file.writev(group, written)
     if (isSynced) await file.datasync()

@@ -78,7 +78,7 @@ export async function auditLoad(job: LoadJob, client: Client, target: ClientTarg
 async function read(reader: Reader, progress: { readonly count: number }, take: ValueHandler): Promise<void> {
   const readFinished = new AbortController()
   const waitForStall = async (): Promise<void> => {
-    for (let count = -1; count !== progress.count && !readFinished.signal.aborted; ) {
+    for (let count = -1; count !== progress.count && !readFinished.signal.aborted;) {
       count = progress.count
       await sleep(STALL_MS, undefined, { signal: readFinished.signal }).catch(() => {})
     }

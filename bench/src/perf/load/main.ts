@@ -23,7 +23,7 @@ process.once('disconnect', () => process.exit())
 
 process.once('message', (job: LoadJob) => {
   run(job).then(
-    (result) => process.send?.(result, () => process.disconnect()),
+    (result) => process.send?.(result, () => process.disconnect?.()),
     (cause: unknown) => {
       console.error(cause)
       process.exit(1)

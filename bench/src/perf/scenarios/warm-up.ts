@@ -24,7 +24,7 @@ export async function warmUpServers(
 ): Promise<void> {
   await system.createTopic(TOPIC)
   const costs: number[] = []
-  for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX; ) {
+  for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX;) {
     const readCompilingCores = watchCompilers(system)
     if (costs.length === WINDOW_COUNT_MAX) throw new Error(`the servers are not warm after ${costs.length} windows`)
     const written = await system.runLoad({

@@ -61,7 +61,7 @@ async function write(client: Client, warmUpMs: number, seconds: number): Promise
   }
   const send = async (untilMs: number): Promise<void> => {
     const probing = probe()
-    for (let count = 0; performance.now() < untilMs; ) {
+    for (let count = 0; performance.now() < untilMs;) {
       const record = { topic: TOPIC, value: VALUES[count % VALUES.length]!, partition: count % PARTITION_COUNT }
       if (producer.enqueue(record)) count++
       else await producer.ready()

@@ -36,8 +36,7 @@ export function isReplicated(durabilityClass: DurabilityClass): boolean {
 }
 
 export type Installation =
-  | { readonly kind: 'installed'; readonly version: string }
-  | { readonly kind: 'missing'; readonly installWith: string }
+  { readonly kind: 'installed'; readonly version: string } | { readonly kind: 'missing'; readonly installWith: string }
 
 export interface StartOptions {
   readonly durabilityClass: DurabilityClass

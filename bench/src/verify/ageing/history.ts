@@ -124,7 +124,7 @@ async function catchUp(topic: AgedTopic, readers: readonly Reader[]): Promise<Se
   const haveReached = (partition: number, end: number): boolean =>
     seen.every((records) => records.some((record) => record.partition === partition && record.offset + 1 >= end))
   try {
-    for (const deadlineMs = performance.now() + SESSION_TIMEOUT_MS; !stopping.signal.aborted; ) {
+    for (const deadlineMs = performance.now() + SESSION_TIMEOUT_MS; !stopping.signal.aborted;) {
       await topic.observe()
       if (topic.ledgers.every(({ endOffset }, partition) => haveReached(partition, endOffset))) break
       assert.ok(

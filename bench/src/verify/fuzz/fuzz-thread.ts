@@ -21,7 +21,7 @@ export class FuzzThread {
   async run(range: FuzzRange): Promise<FuzzTally> {
     const endIndex = range.fromIndex + range.count
     const tallies: FuzzTally[] = []
-    for (let fromIndex = range.fromIndex; fromIndex < endIndex; ) {
+    for (let fromIndex = range.fromIndex; fromIndex < endIndex;) {
       const part = await this.#runInWorker({ ...range, fromIndex, count: endIndex - fromIndex })
       tallies.push(part)
       fromIndex += part.inputCount

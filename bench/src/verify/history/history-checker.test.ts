@@ -294,10 +294,10 @@ const MUTATIONS: Record<string, (events: HistoryEvent[], pick: <T>(items: readon
 
 const SHAPE = { producers: 3, partitions: 2, consumers: 3, steps: 120 }
 
-test('random valid histories pass', () => {
-  fc.assert(
+test('random valid histories pass', async () => {
+  await fc.assert(
     fc.property(UNIFORM_NUMBERS, (numbers) => {
-      const events = randomHistory(() => numbers.next().value, SHAPE)
+      const events = randomHistory(() => numbers.next().value!, SHAPE)
       assert.deepEqual(illegalKinds(verdictOf(events)), [])
     }),
     { numRuns: 60 },
@@ -305,10 +305,10 @@ test('random valid histories pass', () => {
 })
 
 for (const [title, mutate] of Object.entries(MUTATIONS)) {
-  test(`random histories are caught when ${title}`, () => {
-    fc.assert(
+  test(`random histories are caught when ${title}`, async () => {
+    await fc.assert(
       fc.property(UNIFORM_NUMBERS, (numbers) => {
-        const random = (): number => numbers.next().value
+        const random = (): number => numbers.next().value!
         const events = randomHistory(random, SHAPE)
         fc.pre(mutate(events, (items) => items[Math.floor(random() * items.length)]))
         assert.equal(verdictOf(events).valid, false)

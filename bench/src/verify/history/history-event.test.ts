@@ -53,13 +53,13 @@ test('histories merge by time, those of one client in their order', async () => 
   )
 })
 
-test('a value round-trips, and any flipped bit is detected', () => {
+test('a value round-trips, and any flipped bit is detected', async () => {
   const name = fc.record({
     producer: fc.nat(1000),
     partition: fc.nat(1000),
     sequence: fc.integer({ min: 0, max: 2 ** 40 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(name, fc.integer({ min: 64, max: 300 }), fc.nat(), fc.nat(7), (value, length, at, bit) => {
       const bytes = encodeValue(value, length)
       assert.deepEqual(decodeValue(bytes), { ...value })

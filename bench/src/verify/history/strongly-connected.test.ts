@@ -16,11 +16,11 @@ function reachable(targets: readonly (readonly number[])[], from: number): Set<n
   return found
 }
 
-test('components are the nodes that reach one another, and each has a cycle', () => {
+test('components are the nodes that reach one another, and each has a cycle', async () => {
   const graphs = fc.integer({ min: 1, max: 12 }).chain((nodeCount) => {
     return fc.array(fc.array(fc.nat(nodeCount - 1), { maxLength: 3 }), { minLength: nodeCount, maxLength: nodeCount })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(graphs, (targets) => {
       const components = stronglyConnected(graphOf(targets))
       const reached = targets.map((_, node) => reachable(targets, node))

@@ -275,10 +275,10 @@ const MUTATIONS: Record<string, (events: HistoryEvent[], pick: Pick) => boolean>
 
 const SHAPE = { steps: 60, partitions: 3, writers: 4 }
 
-test('random valid histories of transactions pass', () => {
-  fc.assert(
+test('random valid histories of transactions pass', async () => {
+  await fc.assert(
     fc.property(UNIFORM_NUMBERS, (numbers) => {
-      const verdict = verdictOf(randomTransactions(() => numbers.next().value, SHAPE))
+      const verdict = verdictOf(randomTransactions(() => numbers.next().value!, SHAPE))
       assert.deepEqual(illegalKinds(verdict), [], JSON.stringify(verdict.anomalies))
     }),
     { numRuns: 100 },
@@ -286,10 +286,10 @@ test('random valid histories of transactions pass', () => {
 })
 
 for (const [title, mutate] of Object.entries(MUTATIONS)) {
-  test(`random histories are caught when ${title}`, () => {
-    fc.assert(
+  test(`random histories are caught when ${title}`, async () => {
+    await fc.assert(
       fc.property(UNIFORM_NUMBERS, (numbers) => {
-        const random = (): number => numbers.next().value
+        const random = (): number => numbers.next().value!
         const events = randomTransactions(random, SHAPE)
         fc.pre(mutate(events, (items) => items[Math.floor(random() * items.length)]))
         assert.equal(verdictOf(events).valid, false)

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type S3TestServer, startS3TestServer } from '@stratalog/bucket/testing'
-import { withResolvers } from '@stratalog/proto'
 import { TEST_SEED } from '@stratalog/test-support'
 import { renderTieringReport, runTiering, type TieringReport } from './run-tiering.ts'
 import { STORE_FAULTS } from './store-faults.ts'
@@ -13,7 +12,7 @@ import type { FaultyStore } from './store-server.ts'
 
 /** While it is killed, the server executes requests but loses their responses. While it is paused, it holds them. */
 function faultyStoreOf(server: S3TestServer, onKill: () => void): FaultyStore {
-  let resumed = withResolvers<void>()
+  let resumed = Promise.withResolvers<void>()
   return {
     name: 'the S3 server',
     urlOf: (prefix) => server.urlOf(prefix),
@@ -23,7 +22,7 @@ function faultyStoreOf(server: S3TestServer, onKill: () => void): FaultyStore {
       server.inject({ type: 'lost-response' })
     },
     pause: () => {
-      resumed = withResolvers<void>()
+      resumed = Promise.withResolvers<void>()
       server.inject({ type: 'hold', until: resumed.promise })
     },
     resume: () => {

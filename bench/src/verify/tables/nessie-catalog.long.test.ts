@@ -89,7 +89,7 @@ test('Nessie follows new columns and partitioning, and catches up after its snap
     await write()
   }
   const [closedPort] = await freePorts(1)
-  for (const endMs = Date.now() + 3000; Date.now() < endMs; )
+  for (const endMs = Date.now() + 3000; Date.now() < endMs;)
     await assert.rejects(write(1, `http://127.0.0.1:${closedPort}`), { code: 'CATALOG_UNAVAILABLE' })
   await write()
 })

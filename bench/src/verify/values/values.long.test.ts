@@ -36,7 +36,7 @@ test("other engines, and each format's own library, find the same values after r
     return { name: engine.name, view, read: ({ tablePath }) => engine.read({ path: tablePath }) }
   })
   readers.push(await referenceReader())
-  for (const seeds = [...testSeedRange(SEEDS_PER_BROKER)]; seeds.length > 0; ) {
+  for (const seeds = [...testSeedRange(SEEDS_PER_BROKER)]; seeds.length > 0;) {
     const some = seeds.splice(0, SEEDS_PER_BROKER)
     await t.test(`seeds ${some[0]} to ${some.at(-1)}`, () => checkChains(directory.path, some, readers))
   }

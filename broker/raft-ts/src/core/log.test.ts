@@ -32,8 +32,8 @@ const spansArbitrary = fc
     })
   })
 
-test('terms, boundaries and slices are the same for stable and unstable entries', () => {
-  fc.assert(
+test('terms, boundaries and slices are the same for stable and unstable entries', async () => {
+  await fc.assert(
     fc.property(spansArbitrary, fc.nat(12), (spans, split) => {
       const whole = logOf(spans, 0)
       const parted = logOf(spans, Math.min(split, spans.length))
@@ -46,8 +46,8 @@ test('terms, boundaries and slices are the same for stable and unstable entries'
   )
 })
 
-test('lastPositionWithTermAtMost agrees with a linear scan from the end', () => {
-  fc.assert(
+test('lastPositionWithTermAtMost agrees with a linear scan from the end', async () => {
+  await fc.assert(
     fc.property(spansArbitrary, fc.nat(30), fc.integer({ min: 1, max: 20 }), (spans, at, term) => {
       const log = logOf(spans, spans.length >> 1)
       const from = Math.min(at, log.lastEnd())

@@ -30,8 +30,8 @@ function couldDisagree(a: ConfState, b: ConfState): boolean {
   return false
 }
 
-test('no membership change allows two disjoint majorities', () => {
-  fc.assert(
+test('no membership change allows two disjoint majorities', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
       let confState = confStateOf([1, 2, 3])
       for (const item of changes) {

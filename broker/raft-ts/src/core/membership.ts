@@ -14,12 +14,7 @@ import { isNodeId, type NodeId } from './ids.ts'
 
 /** Why a change is refused. */
 export type MembershipError =
-  | 'already-joint'
-  | 'not-joint'
-  | 'no-voters'
-  | 'joint'
-  | 'several-voters'
-  | 'all-voters-removed'
+  'already-joint' | 'not-joint' | 'no-voters' | 'joint' | 'several-voters' | 'all-voters-removed'
 
 /**
  * The new configuration, or why the change was refused. `fresh` lists the members whose progress must be reset: new

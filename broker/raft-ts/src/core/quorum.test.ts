@@ -6,8 +6,8 @@ import { jointVoteResult, majorityOf, reachedByMajority, voteResult } from './qu
 
 const positions = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 9 })
 
-test('reachedByMajority returns the greatest value that a majority has', () => {
-  fc.assert(
+test('reachedByMajority returns the greatest value that a majority has', async () => {
+  await fc.assert(
     fc.property(positions, (values) => {
       const reached = reachedByMajority(values.slice())
       const have = (least: number): number => values.filter((value) => value >= least).length
@@ -22,9 +22,9 @@ test('an empty voter set agrees with everything', () => {
   assert.equal(voteResult([], new Map()), 'won')
 })
 
-test('a vote is pending exactly while both outcomes are possible', () => {
+test('a vote is pending exactly while both outcomes are possible', async () => {
   const vote = fc.constantFrom(true, false, null)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(vote, { minLength: 1, maxLength: 7 }), (votes) => {
       const ids = votes.map((_vote, id) => id)
       const known = new Map<number, boolean>()

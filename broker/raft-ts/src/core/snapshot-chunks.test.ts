@@ -4,10 +4,10 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { type SnapshotChunk, SnapshotReceiver, SnapshotSender } from './snapshot-chunks.ts'
 
-test('the state arrives intact despite lost, duplicated or reordered chunks', () => {
+test('the state arrives intact despite lost, duplicated or reordered chunks', async () => {
   const state = fc.uint8Array({ maxLength: 200 })
   const fates = fc.array(fc.constantFrom('deliver', 'lose', 'repeat', 'delay'), { minLength: 1, maxLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(state, fc.integer({ min: 1, max: 40 }), fates, (data, chunkBytes, fate) => {
       const sender = new SnapshotSender(9, 2, data, chunkBytes, 3)
       const receiver = new SnapshotReceiver(200)

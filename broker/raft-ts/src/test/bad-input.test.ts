@@ -268,9 +268,9 @@ const wellFormedAppend = fc
     return { ...message, type: 'append', term: Math.max(term, message.term), prev, prevTerm, entries }
   })
 
-test('no sequence of messages makes a node throw or revert a commit', () => {
+test('no sequence of messages makes a node throw or revert a commit', async () => {
   const sequences = fc.array(fc.oneof(anyMessage, wellFormedAppend), { maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(sequences, fc.boolean(), (messages, lead) => {
       const group = new MemoryGroup({
         voters: [1, 2, 3],

@@ -168,8 +168,8 @@ const cluster = fc
     }),
   }))
 
-test('property: a plan terminates with no step left, and never makes the balance worse', () => {
-  fc.assert(
+test('property: a plan terminates with no step left, and never makes the balance worse', async () => {
+  await fc.assert(
     fc.property(cluster, ({ brokers, partitions }) => {
       const planner = new BalancePlanner(brokers, partitions)
       const rackOf = (id: number): string => brokers[id - 1]!.rack || `b${id}`
@@ -193,8 +193,8 @@ test('property: a plan terminates with no step left, and never makes the balance
   )
 })
 
-test('property: one more broker gets about its share, and few other replicas move', () => {
-  fc.assert(
+test('property: one more broker gets about its share, and few other replicas move', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 3, max: 12 }),
       fc.integer({ min: 1, max: 3 }),

@@ -280,9 +280,9 @@ const OPERATIONS: Readonly<Record<string, (cluster: TwoSites, brokerId: number) 
   decommission: (cluster, id) => cluster.decommission(id, !cluster.image.brokers.get(id)?.isDecommissioning),
 }
 
-test('any order of changes keeps possible voters assigned, reuses no generation, and ends in place', () => {
+test('any order of changes keeps possible voters assigned, reuses no generation, and ends in place', async () => {
   const operation = fc.tuple(fc.constantFrom(...Object.keys(OPERATIONS)), fc.integer({ min: 1, max: 6 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 30, maxLength: 60 }), (operations) => {
       const cluster = new TwoSites()
       cluster.create('t', 1, 2)

@@ -31,8 +31,8 @@ test('a later version is read as the latest known one', () => {
   assert.deepEqual([read?.version, read?.topics, read?.owned], [9, ['orders'], topicAssignment(1, 2)])
 })
 
-test('property: arbitrary bytes are decoded or ignored without an exception', () => {
-  fc.assert(
+test('property: arbitrary bytes are decoded or ignored without an exception', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.boolean(), (random, isPlausible) => {
       const bytes = isPlausible ? Buffer.concat([Buffer.alloc(2), random]) : Buffer.from(random)
       readSubscription(bytes, TOPICS)

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { DeadlineQueue } from './deadline-queue.ts'
 
-test('property: takeDue returns exactly the items that are due', () => {
+test('property: takeDue returns exactly the items that are due', async () => {
   const move = fc.record({ item: fc.nat(5), atMs: fc.nat(100), passMs: fc.nat(5), removes: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {
       const items = Array.from({ length: 6 }, () => ({ deadlineMs: Number.POSITIVE_INFINITY }))
       const queue = new DeadlineQueue<(typeof items)[number]>()

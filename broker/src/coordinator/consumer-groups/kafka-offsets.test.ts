@@ -137,7 +137,7 @@ test('a backup has every group once, whatever its id, and restores negative offs
   const groupIds = ['', 'a', 'a\0', 'a\0b', 'a\x01', 'ab']
   for (const groupId of groupIds) ok(commit(source, groupId, commitAt(1, 0, -2)))
   const exported = []
-  for (let after: string | null = ''; after !== null; ) {
+  for (let after: string | null = ''; after !== null;) {
     const page = source.shard.backup.export(after, 1)
     exported.push(...page.entries)
     after = page.after

@@ -12,11 +12,7 @@ import { type JobStaging, StagedJobRequests, stageJobs } from './staged-job-requ
 import type { TopicCatalog } from './topic-catalog.ts'
 
 type SavedRecord =
-  | QueueRecord
-  | ControlsRecord
-  | DelayedRecord
-  | StagedRecord
-  | Extract<GroupRecord, { type: 'group-settings' }>
+  QueueRecord | ControlsRecord | DelayedRecord | StagedRecord | Extract<GroupRecord, { type: 'group-settings' }>
 
 export class QueueRequests {
   /** Handles requests about staged jobs: jobs that were acknowledged in a transaction that is still open. */

@@ -145,8 +145,8 @@ const record: fc.Arbitrary<CoordinatorRecord> = fc.oneof(
   object({ type: fc.constantFrom('checkpoint-begin', 'checkpoint-end'), checkpointId: count }),
 )
 
-test('property: records round-trip', () => {
-  fc.assert(
+test('property: records round-trip', async () => {
+  await fc.assert(
     fc.property(record, (each) => {
       const { key, value } = encodeRecord(each)
       assert.deepEqual(decodeRecord(key, value), each)
@@ -155,9 +155,9 @@ test('property: records round-trip', () => {
   )
 })
 
-test('property: arbitrary bytes are decoded, or rejected as corrupt or too new', () => {
+test('property: arbitrary bytes are decoded, or rejected as corrupt or too new', async () => {
   const bytes = fc.uint8Array({ maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.option(bytes), record, (key, value, each) => {
       const keys = [key, encodeRecord(each).key]
       for (const some of keys) {

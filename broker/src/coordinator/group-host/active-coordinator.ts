@@ -13,7 +13,7 @@
  * requests of classic members wait until the group responds to them.
  */
 
-import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
+import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
@@ -350,7 +350,7 @@ export class ActiveCoordinator {
   /** Resolves when a majority has confirmed, after the call, that this broker leads. Rejects if the term ends first. */
   async whenLeadershipConfirmed(): Promise<void> {
     if (this.#hasEnded) throw new StratalogError('NOT_COORDINATOR')
-    const { promise, resolve, reject } = withResolvers<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     this.#endListeners.add(reject)
     this.confirmLeadership(resolve)
     // Retry, because Raft drops confirmation requests while too many are pending.

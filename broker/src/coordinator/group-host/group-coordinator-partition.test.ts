@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder, readBatchHeader, recordCountOf } from '@stratalog/proto/records'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
@@ -50,7 +50,7 @@ for (const isDeleted of [true, false]) {
   test(`a new coordinator waits for current metadata, then ${outcome}`, async () => {
     const cluster = new MemoryLogCluster()
     const clock = new ManualClock()
-    const barrier = withResolvers<void>()
+    const barrier = Promise.withResolvers<void>()
     const attempts = [() => Promise.reject(new StratalogError('REQUEST_TIMED_OUT')), () => barrier.promise]
     const first = await openReplica(cluster, 1, clock)
     const second = await openReplica(cluster, 2, clock, {

@@ -146,7 +146,7 @@ export class GroupRecordStore {
   async delayedGroups(): Promise<ReadonlySet<string>> {
     const groups = new Set<string>()
     const { from: first, to } = keysWithPrefix(delayedPrefix(this.#prefix))
-    for (let from: string | null = first; from !== null; ) {
+    for (let from: string | null = first; from !== null;) {
       let next: string | null = null
       for await (const [, row] of this.#store.iterate({ from, to })) {
         const { groupId } = decodeDelayedRecord(row)
@@ -212,7 +212,7 @@ export class GroupRecordStore {
 
   /** Returns one delayed job; null if it was enqueued or cancelled. Errors: StoreError, GroupRecordError. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
-    for (let previousEntry: Buffer | null = null; ; ) {
+    for (let previousEntry: Buffer | null = null; ;) {
       const entry = await this.#store.get(dueTimeKey(this.#prefix, name))
       if (entry === null || previousEntry?.equals(entry)) return null
       const row = await this.#store.get(delayedKey(this.#prefix, decodeIndexEntry(name, entry)))

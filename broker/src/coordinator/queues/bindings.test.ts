@@ -43,10 +43,10 @@ test('* matches one word and # any number of words', () => {
   assert.equal(matches('\ufffd', Buffer.of(0xff)), false)
 })
 
-test('patterns match the same keys as a backtracking model', () => {
+test('patterns match the same keys as a backtracking model', async () => {
   const pattern = fc.array(fc.constantFrom('a', 'b', '*', '#'), { minLength: 1, maxLength: 7 })
   const key = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(pattern, key, (patternWords, keyWords) => {
       assert.equal(matches(patternWords.join('.'), keyWords.join('.')), modelMatches(patternWords, keyWords))
     }),

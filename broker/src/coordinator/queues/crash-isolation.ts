@@ -15,8 +15,7 @@ import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
 /** The decision for a job whose worker disconnected or whose lock expired. */
 export type CrashVerdict =
-  | { readonly isDead: true }
-  | { readonly isDead: false; readonly isCounted: boolean; readonly crashCount: number }
+  { readonly isDead: true } | { readonly isDead: false; readonly isCounted: boolean; readonly crashCount: number }
 
 interface Trial {
   readonly tracked: TrackedJob

@@ -70,7 +70,7 @@ export class FairSelection {
     const { open, backlog, surplus, turns } = this.#options
     const { newJobs } = backlog
     for (let partition = 0; partition < open.ledgers.length; partition++) {
-      for (const jobs = newJobs.jobsOf(partition); jobs.length > 0 && surplus.hasCapacity(partition); ) {
+      for (const jobs = newJobs.jobsOf(partition); jobs.length > 0 && surplus.hasCapacity(partition);) {
         const job = newJobs.shift(partition)
         if (backlog.skipIfUnwanted(job)) continue
         const strand = turns.strandOf(partition, orderingKeyOf(job.content))

@@ -88,8 +88,8 @@ test('a job stays done when the first save of its group was truncated before the
   assert.deepEqual([last.find(0), last.nextOffset], [null, 1])
 })
 
-test('property: after any log truncation, acknowledged results hold and all other jobs are redelivered', () => {
-  fc.assert(
+test('property: after any log truncation, acknowledged results hold and all other jobs are redelivered', async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const log = new GroupQueues('emails')
       const model: Model = { done: new Set(), attempts: new Map() }

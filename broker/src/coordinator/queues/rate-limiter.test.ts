@@ -4,10 +4,10 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { RateLimiter } from './rate-limiter.ts'
 
-test('no period has more than max deliveries, and none waits more than 0.1 % of a period too long', () => {
+test('no period has more than max deliveries, and none waits more than 0.1 % of a period too long', async () => {
   const limit = fc.record({ max: fc.integer({ min: 1, max: 8 }), periodMs: fc.constantFrom(1, 50, 1000, 20_000) })
   const gaps = fc.array(fc.oneof(fc.nat(3), fc.nat(30), fc.nat(3000)), { maxLength: 80, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(limit, gaps, ({ max, periodMs }, gapsMs) => {
       const limiter = new RateLimiter({ max, periodMs })
       const times: number[] = []

@@ -39,7 +39,7 @@ export class Redeliveries {
   }
 
   #positionOfFirst(partitions: Claim['partitions']): number {
-    for (let position = 0; position < this.#jobs.length; ) {
+    for (let position = 0; position < this.#jobs.length;) {
       const tracked = this.#jobs[position]!
       if (!this.#openJobs.isWaiting(tracked)) this.#jobs.splice(position, 1)
       else if (includesPartition(partitions, tracked.partition)) return position

@@ -8,7 +8,7 @@
  * The in-memory state is ahead of the committed log, so every response waits for all earlier records to commit, even if
  * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  */
-import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
@@ -153,7 +153,7 @@ export class ActiveTransactions {
   /** Resolves when leadership has been confirmed after the call. Rejects with the error passed to {@link end}. */
   async #confirmLeadership(): Promise<void> {
     if (this.#endError !== null) throw this.#endError
-    const { promise, resolve, reject } = withResolvers<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     this.#confirmationRejecters.add(reject)
     this.#options.log.confirmLeadership(resolve)
     try {

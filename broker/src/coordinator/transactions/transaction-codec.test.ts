@@ -74,8 +74,8 @@ function sorted(record: TransactionRecord): TransactionRecord {
   return { ...record, value }
 }
 
-test('records round-trip', () => {
-  fc.assert(
+test('records round-trip', async () => {
+  await fc.assert(
     fc.property(record, (before) => {
       const { key, value } = encodeTransactionRecord(before)
       const after = decodeTransactionRecord(key, value)
@@ -105,8 +105,8 @@ test('a record of a newer release is rejected with a hint', () => {
   assert.equal(refusal(Buffer.from('\u0009{}'), null).code, 'TRANSACTION_RECORD_TOO_NEW')
 })
 
-test('corrupt records are rejected with a specific error', () => {
-  fc.assert(
+test('corrupt records are rejected with a specific error', async () => {
+  await fc.assert(
     fc.property(record, fc.nat(), fc.nat(255), fc.boolean(), (before, place, byte, isKey) => {
       const { key, value } = encodeTransactionRecord(before)
       const bytes = isKey || value === null ? key : value

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { KeyMap } from './compaction-key-map.ts'
 
-test('maps each key to its last offset', () => {
+test('maps each key to its last offset', async () => {
   const key = fc.oneof(fc.uint8Array({ maxLength: 3 }), fc.uint8Array({ minLength: 14, maxLength: 17 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { maxLength: 60 }), fc.array(key, { maxLength: 10 }), (puts, others) => {
       const map = new KeyMap(Math.max(1, puts.length))
       const model = new Map<string, number>()

@@ -450,7 +450,7 @@ test('property: a log that is compacted at any time keeps the last record of eac
     },
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 80 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 10, maxLength: 80 }), async (steps) => {
       const disk = new FakeFileSystem()
       const clock = { nowMs: 10_000 }
       let subject = await CompactedLog.open(disk, undefined, { segmentBytesMax: 400 }, clock)

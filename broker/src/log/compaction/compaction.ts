@@ -26,7 +26,7 @@
  * unchanged; the next round then does the rest.
  * Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */
-import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
+import { invariant, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
 import { expiryTimeMs } from '../../runtime/clock.ts'
 import { type FileHandle, fileErrorCode, shortageOf } from '../../storage/file-system.ts'
@@ -103,7 +103,7 @@ export class Compaction {
   readonly #resetCount: number
   /** Remaining tombstones by base offset of their segment. */
   readonly #tombstoneCounts = new Map<Offset, number>()
-  readonly #abortSignal = withResolvers<void>()
+  readonly #abortSignal = Promise.withResolvers<void>()
   #isAborted = false
   readonly #totals = { replacedCount: 0, bytesBefore: 0, bytesAfter: 0, removedCount: 0 }
 

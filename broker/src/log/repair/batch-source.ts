@@ -74,7 +74,7 @@ class BatchCollector {
 
   /** Adds the requested batches of one file, and skips any corruption before them. */
   async collect(file: FileHandle, start: BatchBoundary, sizeBytes: number): Promise<void> {
-    for (let from: BatchBoundary | null = start; from !== null && from.offset <= this.nextOffset; ) {
+    for (let from: BatchBoundary | null = start; from !== null && from.offset <= this.nextOffset;) {
       const end = await walkSegment(file, from, sizeBytes, (batch) => this.#add(batch))
       if (!end.isCorrupt || this.isDone) return
       from = await findNextIntact(file, end, sizeBytes)

@@ -49,7 +49,7 @@ function verifiedBatches(range: CorruptRange, copies: Buffer): Buffer[] {
   const batches: Buffer[] = []
   const endByte = Math.min(copies.length, range.endPosition - range.position)
   let { offset } = range
-  for (let at = 0; at < endByte; ) {
+  for (let at = 0; at < endByte;) {
     const header = nextBatch(copies, at, endByte - at)
     if (header === null || typeof header === 'string') break
     if (findBatchFault(copies, at, header.sizeBytes, offset, 0) !== null) break

@@ -22,9 +22,9 @@ function read(chunks: readonly Buffer[]): { frames: [Buffer, Buffer][]; problem:
   return { frames, problem: null }
 }
 
-test('frames are reassembled however the input is split', () => {
+test('frames are reassembled however the input is split', async () => {
   const part = fc.uint8Array({ maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(part, part), { maxLength: 8 }), fc.array(fc.nat()), (frames, cuts) => {
       const bytes = Buffer.concat(frames.map(([header, payload]) => frame(header, payload)))
       const at = [...new Set([0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length])].sort((a, b) => a - b)

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
-import { isStratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 import { NEVER_MS, testRandom, until } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import pino from 'pino'
@@ -162,7 +162,7 @@ test('a broker of another cluster is reported, whatever its id and whenever the 
 
 test('a peer that is refused after its handshake gets no further response on an open connection', async (t) => {
   const subject = await start(t, 1)
-  const { promise: slow, resolve } = withResolvers<Buffer>()
+  const { promise: slow, resolve } = Promise.withResolvers<Buffer>()
   const kinds: string[] = []
   subject.listener.onRequest = (kind) => {
     kinds.push(kind)
@@ -184,7 +184,7 @@ test('a peer that is refused after its handshake gets no further response on an 
 
 test('random bytes after a valid handshake close only that connection', async (t) => {
   const subject = await start(t, 1)
-  const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 200 }), 60)
+  const bytes = await fc.sample(fc.uint8Array({ minLength: 1, maxLength: 200 }), 60)
   for (const [index, each] of bytes.entries()) {
     const raw = await shaken(subject, 2, index % 2 === 0 ? 'control' : 'bulk')
     const framed = Buffer.alloc(8 + each.length)

@@ -226,7 +226,7 @@ export class GrpcServer {
     } finally {
       const release = (): void => context.authorization?.release()
       if (call.cancelled) release()
-      else call.once('cancelled', release)
+      else (call as NodeJS.EventEmitter).once('cancelled', release)
     }
     context.authorization?.onRevoked((error) => call.emit('error', statusOf(error)))
   }
@@ -271,7 +271,7 @@ export class GrpcServer {
   #contextOf(call: ServerUnaryCall<unknown, unknown> | ServerDuplexStream<unknown, unknown>): CallContext {
     return new CallContext(this.#connectionOf(call), call, (listener) => {
       if (call.cancelled) listener()
-      else call.once('cancelled', listener)
+      else (call as NodeJS.EventEmitter).once('cancelled', listener)
     })
   }
 

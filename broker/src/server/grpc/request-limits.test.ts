@@ -30,8 +30,8 @@ test('bytes and fields are limited, counting nested fields down to the configure
   assert.equal(isRefused(batches(4), { ...SHAPE, depth: 2, fieldCountMax: 12 }), true)
 })
 
-test('any input is accepted or rejected cleanly, and millions of empty fields are rejected quickly', () => {
-  fc.assert(
+test('any input is accepted or rejected cleanly, and millions of empty fields are rejected quickly', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.constantFrom<1 | 2>(1, 2), (bytes, depth) => {
       isRefused(bytes, { ...SHAPE, depth })
     }),

@@ -52,7 +52,7 @@ export class StreamMemory {
     let gate = isBulk ? this.#gate(stream, budgetOf()) : null
     let [position, messageBytes] = [0, 0]
     stream.on('data', (chunk: Buffer) => {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const count = position < PREFIX_BYTES ? 1 : Math.min(chunk.length - at, PREFIX_BYTES + messageBytes - position)
         if (position > 0 && position < PREFIX_BYTES) messageBytes = messageBytes * 256 + chunk[at]!
         position += count

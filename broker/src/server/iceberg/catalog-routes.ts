@@ -4,7 +4,6 @@
  */
 import type { TableMetadata } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
-import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { TableApi } from '../../service/tables/table-api.ts'
 import { HttpError } from '../http/error-response.ts'
@@ -107,8 +106,7 @@ async function loadTable({ context, tables, query, name }: CatalogRequest): Prom
     throw new HttpError(400, 'the parameter snapshots must be all or refs')
   const { head, url, location } = await tables.load(context, 'read', name)
   const members = JSON.stringify({ 'metadata-location': `${url}/${head.key}`, config: storageConfig(location) })
-  // Snapshot ids have 64 bits. Node 20 rounds them, so it responds with all snapshots, which clients accept.
-  const isFiltered = snapshots === 'refs' && SUPPORTS_RAW_JSON
+  const isFiltered = snapshots === 'refs'
   return `${members.slice(0, -1)},"metadata":${isFiltered ? JSON.stringify(withNamedSnapshots(head.metadata)) : head.text}}`
 }
 

@@ -3,6 +3,4 @@
  * Closing logs a warning unless `isExpected` is set.
  */
 export type RequestOutcome =
-  | readonly Uint8Array[]
-  | null
-  | { readonly closeReason: string; readonly isExpected?: boolean }
+  readonly Uint8Array[] | null | { readonly closeReason: string; readonly isExpected?: boolean }

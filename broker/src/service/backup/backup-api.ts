@@ -86,7 +86,7 @@ export class BackupApi {
     if (partitionCount === 0) return { entries: [], next: null, deniedGroups: [] }
     checkRange('cursor.partition', partition, partitionCount - 1)
     const denied = new Set<string>()
-    for (let { after } = request; ; ) {
+    for (let { after } = request; ;) {
       const page = await coordinators.sendToPartition(partition, EXPORT_GROUPS, { ...request, after })
       const hasUnknownTopic = ({ state }: GroupStateEntry): boolean =>
         'topicId' in state && !image().topicsById.has(state.topicId)
@@ -168,7 +168,7 @@ export class BackupApi {
     const entries: GroupEntryMessage[] = []
     const partitionCount = await this.#offsetsPartitionCount()
     for (let partition = 0; partition < partitionCount; partition++) {
-      for (let after: string | null = ''; after !== null; ) {
+      for (let after: string | null = ''; after !== null;) {
         const request: GroupExport = { partition, after, transactionWaitMs: 0 }
         const page = await this.#broker.coordinators.sendToPartition(partition, EXPORT_GROUPS, request)
         for (const entry of page.entries) entries.push(entryMessage(entry))

@@ -119,7 +119,7 @@ const steps = fc.record({
   consumes: fc.boolean(),
 })
 
-test('a client with a session learns exactly what it would learn from full requests', () => {
+test('a client with a session learns exactly what it would learn from full requests', async () => {
   const property = fc.property(fc.array(steps, { maxLength: 40, size: 'max' }), (all) => {
     const world = new World()
     const apply = (list: readonly (readonly [number, Change])[]): void => {
@@ -150,7 +150,7 @@ test('a client with a session learns exactly what it would learn from full reque
     world.session.close()
     assert.equal(world.watchCount, 0)
   })
-  fc.assert(property, { numRuns: scaled(150) })
+  await fc.assert(property, { numRuns: scaled(150) })
 })
 
 function worldOfAll(): World {

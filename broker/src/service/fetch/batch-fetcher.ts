@@ -162,7 +162,7 @@ export class BatchFetcher {
     const { throttle } = this.#options
     let bytes = 0
     let isRefused = false
-    for (let position = 0; bytes < bytesMax; ) {
+    for (let position = 0; bytes < bytesMax;) {
       const concurrentReads: PartitionFetch[] = []
       const remainingBytes = bytesMax - bytes
       // Read concurrently only as many partitions as are sure to fit within the limit.

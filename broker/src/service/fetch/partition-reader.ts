@@ -183,7 +183,7 @@ export class PartitionReader {
 
   /** Resolves when the replay throttle allows a read, regardless of the client's quota; {@link read} must follow. */
   async whenAllowed(): Promise<void> {
-    for (let isAllowed = !this.isReplay; !isAllowed; ) {
+    for (let isAllowed = !this.isReplay; !isAllowed;) {
       await new Promise<void>((resolve) => {
         isAllowed = this.#throttle.tryBegin(resolve)
         if (isAllowed) resolve()

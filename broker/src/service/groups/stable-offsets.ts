@@ -2,7 +2,7 @@
  * Reads a group's offsets for clients that resume from them. If an open transaction may still change an offset, the
  * response waits for the outcome. Otherwise the client could process the transaction's input records a second time.
  */
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
@@ -43,7 +43,7 @@ export class StableOffsets {
     const requestedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * MAX_WAIT_FRACTION
     const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, requestedMs)
     for (;;) {
-      const transactionEnded = withResolvers<void>()
+      const transactionEnded = Promise.withResolvers<void>()
       let stopListening = (): void => undefined
       const offsets = await run((shard, nowMs) => {
         const fetched = fetch(shard, nowMs)

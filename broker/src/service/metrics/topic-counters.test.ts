@@ -53,8 +53,8 @@ const steps = fc.array(
   { maxLength: 200 },
 )
 
-test('property: no exported topic counter decreases, and together they grow by the amount written', () => {
-  fc.assert(
+test('property: no exported topic counter decreases, and together they grow by the amount written', async () => {
+  await fc.assert(
     fc.property(steps, fc.nat(5), (script, topicsMax) => {
       const counters = new TopicCounters(topicsMax)
       const partitions = Array.from({ length: 10 }, (_, i) => partitionOf(`t${i}`))

@@ -6,7 +6,7 @@
  * polls wait at the leader. If the client stops waiting, a second peer request cancels the poll.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { isStratalogError, type StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
@@ -134,7 +134,7 @@ export function serveLeaderRecords(
 /** Resolves with the result, or with null if `signal` aborts first. */
 async function unlessAborted<Result>(pending: Promise<Result>, signal: AbortSignal): Promise<Result | null> {
   if (signal.aborted) return null
-  const aborted = withResolvers<null>()
+  const aborted = Promise.withResolvers<null>()
   const stopListening = whenAborted(signal, () => aborted.resolve(null))
   try {
     return await Promise.race([pending, aborted.promise])

@@ -25,7 +25,7 @@ export async function readWhenMemoryAvailable(
   read: (request: RecordRequest) => Promise<readonly PartitionRecords[] | null>,
 ): Promise<readonly PartitionRecords[] | null> {
   const endMs = performance.now() + request.maxWaitMs
-  for (let next = request; ; ) {
+  for (let next = request; ;) {
     const responses = await read(next)
     if (!reservation.isRefused || responses?.some(hasRecords)) return responses
     if (!(await reservation.wait(Math.max(MEMORY_TIMEOUT_MS, endMs - performance.now()), signal))) {

@@ -135,7 +135,7 @@ export class TopicBinding {
   /** Moves the jobs page by page. The receiver recognizes a page that is sent again after a failure. */
   async #moveTo(name: string): Promise<void> {
     const { queue, active } = this.#table
-    for (let from: string | null = ''; from !== null; ) {
+    for (let from: string | null = ''; from !== null;) {
       const { jobs, afterId } = await readPage(active.store, queue, from)
       if (jobs.length === 0) return
       const keys = jobs.map(({ jobId, dueMs, sequence }) => [jobId, dueMs, sequence])
@@ -165,7 +165,7 @@ export class TopicBinding {
     const { queue, active } = this.#table
     // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends midway.
     await this.#writeMarker('')
-    for (let afterId = ''; ; ) {
+    for (let afterId = ''; ;) {
       const removed: RemovedJob[] = []
       for await (const { isPut, isSchedule: _, ...job } of active.store.delayedEntries(queue, afterId)) {
         if (job.jobId !== TOPIC_MARKER_ID) removed.push({ ...job, value: { isPut } })

@@ -8,7 +8,6 @@
  * request's jobs. A retry finds the marker, stores nothing and returns the same job ids.
  */
 import { randomBytes } from 'node:crypto'
-import { withResolvers } from '@stratalog/proto'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { type Clock, expiryTimeMs } from '../../runtime/clock.ts'
@@ -101,7 +100,7 @@ export class JobIntake {
   async add(jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
     if (jobs.length === 0) return { ids: [], isPending: false }
     for (const job of jobs) assertStorable(this.#options.table.queue, job)
-    const { promise, resolve, reject } = withResolvers<AddedJobs>()
+    const { promise, resolve, reject } = Promise.withResolvers<AddedJobs>()
     const markerId = requestId === '' ? null : requestMarkerId(requestId)
     const bytes = jobs.reduce((sum, job) => sum + storedBytes(job), 0)
     this.#waiting.push({ jobs, markerId, bytes, resolve, reject })

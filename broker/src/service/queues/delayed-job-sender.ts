@@ -325,7 +325,7 @@ export class JobSender {
     if (isDeleted()) return new StratalogError('UNKNOWN_TOPIC_ID')
     const { batch, extraBytes } = await this.#batchOf(dispatch, jobs)
     this.#runs.onEnqueued(jobs, null)
-    for (let mayBeWritten = isRetry; !isDeleted(); ) {
+    for (let mayBeWritten = isRetry; !isDeleted();) {
       try {
         const { baseOffset } = await appender.append({ topic: queue, topicId, partition, extraBytes }, batch)
         this.#runs.onEnqueued(jobs, { partition, offset: baseOffset })

@@ -5,7 +5,7 @@
  * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. A job's key consists
  * of its due time, sequence number and id (see `keyOf`).
  */
-import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
@@ -158,7 +158,7 @@ export class DelayedJobTable {
   async whenRemoved(jobs: readonly DelayedJobTime[], timeoutMs: number): Promise<boolean> {
     const keys = new Set(jobs.map(keyOf))
     if (keys.size === 0) return true
-    const { promise, resolve } = withResolvers<boolean>()
+    const { promise, resolve } = Promise.withResolvers<boolean>()
     let remainingCount = keys.size
     const onRemoved = (): void => {
       if (--remainingCount === 0) resolve(true)

@@ -3,7 +3,7 @@
  * That coordinator stores the jobs on all replicas of the offsets topic, and enqueues them when they are due
  * (delayed-queue.ts). Until then they take no memory and do not prevent any log from being trimmed.
  */
-import { isStratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed-job-backup.ts'
@@ -97,7 +97,7 @@ export class DelayedJobs {
     const steps = queues
       .filter((name) => stored.has(name))
       .map((name) => this.#queueIn(active, name).forgetEnqueuedIds())
-    const { promise: timeout, resolve } = withResolvers<void>()
+    const { promise: timeout, resolve } = Promise.withResolvers<void>()
     const cancel = this.#options.clock.schedule(FORGET_WAIT_MS, resolve)
     await Promise.race([Promise.all(steps), timeout]).finally(cancel)
   }

@@ -199,7 +199,7 @@ export class JobFeed {
   async #load(partition: number, offsets: number[]): Promise<void> {
     const { dispatch, onRead, sleep, isClosed } = this.#options
     offsets.sort((a, b) => a - b)
-    for (let next = 0; next < offsets.length && !isClosed(); ) {
+    for (let next = 0; next < offsets.length && !isClosed();) {
       const first = offsets[next]!
       const last = offsets.slice(next, next + READ_COUNT_MAX).findLast((each) => each < first + READ_COUNT_MAX)!
       const found = await this.#contentsFrom(partition, first, last - first + 1)

@@ -235,7 +235,7 @@ export class JobListing {
     const isWanted = (job: Job): boolean =>
       job.offset >= position && (state === null || stateOf(job, startMs) === state)
     let [position, count] = [startOffset, firstReadCount]
-    for (let next = open.next(); ; ) {
+    for (let next = open.next(); ;) {
       while (!next.done && !isWanted(next.value)) next = open.next()
       if (next.done && !includesNewJobs) return
       const openOffset = next.done ? Number.POSITIVE_INFINITY : next.value.offset

@@ -102,7 +102,7 @@ export class JobReader {
   async readFrom(partition: number, offset: number, count: number): Promise<PartitionJobs> {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
-    for (let position = offset; ; ) {
+    for (let position = offset; ;) {
       const response = await this.readAt(partition, position, count)
       const { error, logStartOffset } = response
       if (error === null) return response

@@ -16,7 +16,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { atCapacity } from '../../runtime/capacities.ts'
@@ -95,7 +95,7 @@ export class JobResponses {
       )
     }
     const { brokerId, clock } = this.#options
-    const { promise, resolve, reject } = withResolvers<Buffer | null>()
+    const { promise, resolve, reject } = Promise.withResolvers<Buffer | null>()
     const id = `${randomBytes(16).toString('hex')}:${queue}`
     const limitMs = timeoutMs || TIMEOUT_MS.default
     const stopTimer = clock.schedule(limitMs, () => {

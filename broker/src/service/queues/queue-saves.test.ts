@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Resolvers, withResolvers } from '@stratalog/proto'
 import { settled } from '@stratalog/test-support/manual-clock'
 import { QueueSaves } from './queue-saves.ts'
 
 /** Saves whose writes complete only when the test releases them. */
 function heldSaves() {
-  const writes: Resolvers<void>[] = []
+  const writes: PromiseWithResolvers<void>[] = []
   const log: string[] = []
   const write = (): Promise<void> => {
-    writes.push(withResolvers<void>())
+    writes.push(Promise.withResolvers<void>())
     return writes.at(-1)!.promise
   }
   const saves = new QueueSaves(write, () => log.push('saved'))

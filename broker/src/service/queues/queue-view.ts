@@ -83,7 +83,7 @@ class BacklogCounter {
     let needsScan = this.#dispatch.policy.hasBindings
     let count = 0
     let first: Omit<BacklogCount, 'count'> | null = null
-    for (let position = startOffset, next = 0; position < endOffset; ) {
+    for (let position = startOffset, next = 0; position < endOffset;) {
       const limit = cached[next]?.startOffset ?? endOffset
       let chunk: Chunk | null = limit === position ? cached[next++]! : null
       if (chunk === null && (position === startOffset || (needsScan && budget.readCount-- > 0))) {

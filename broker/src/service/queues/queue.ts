@@ -16,7 +16,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { GroupStart } from '../../config/group-settings.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
@@ -241,7 +241,7 @@ export class Queue {
     signal: AbortSignal,
     partitions: ReadonlySet<number> | null = null,
   ): Promise<readonly Delivery[]> {
-    const { promise, resolve } = withResolvers<readonly Delivery[]>()
+    const { promise, resolve } = Promise.withResolvers<readonly Delivery[]>()
     const end = this.request(worker, { count, waitMs, partitions }, resolve)
     const stopListening = whenAborted(signal, end)
     try {

@@ -148,7 +148,7 @@ async function scanRange(
     if (bytes === 0 && isFiltered)
       startOffset = Math.min(startOffset, Math.max(baseOffsetOf(batches, 0), reader.bounds().readableFrom))
     bytes += batches.length
-    for (const cursor = new RecordCursor(batches, reader.position); !cursor.isAtEnd; ) {
+    for (const cursor = new RecordCursor(batches, reader.position); !cursor.isAtEnd;) {
       try {
         await cursor.visitBatch(startOffset, visit)
       } catch (cause) {

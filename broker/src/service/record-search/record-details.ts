@@ -90,7 +90,7 @@ async function lastOffsetBefore(
   options: PartitionSearchOptions,
 ): Promise<number | null> {
   const query = { ...target, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: SEARCH_WAIT_MS }
-  for (let next = { endOffset, span: 1 }; ; ) {
+  for (let next = { endOffset, span: 1 }; ;) {
     const scanResult = await searchPartition({ ...query, ...next }, options)
     const offset = scanResult?.matches[0]?.record.offset
     if (offset !== undefined) return offset

@@ -155,8 +155,8 @@ test('an invalid filter is rejected with a hint', () => {
   assert.equal(matches('"say \\"hi\\""', { value: '{"a": "say \\"hi\\""}' }), true)
 })
 
-test('any text is parsed or rejected, and any field of any JSON is found by its name', () => {
-  fc.assert(
+test('any text is parsed or rejected, and any field of any JSON is found by its name', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 40 }), (filter) => {
       try {
         recordPredicate(parseFilter(filter))(record(ORDER))
@@ -169,7 +169,7 @@ test('any text is parsed or rejected, and any field of any JSON is found by its 
   const name = fc.stringMatching(/^[a-z_][a-z0-9_]{0,5}$/).filter((each) => !taken.includes(each))
   const names = fc.array(name, { minLength: 1, maxLength: 4 })
   const other = fc.jsonValue({ maxDepth: 2 })
-  fc.assert(
+  await fc.assert(
     fc.property(names, other, fc.string(), (path, beside, text) => {
       const value = path.reduceRight<unknown>((inner, each) => ({ other: beside, [each]: inner }), text)
       const filter = `${path.join('.')}="${text.replace(/["\\]/g, '\\$&')}"`

@@ -58,11 +58,11 @@ function search(logs: readonly Log[], { records, bytes, looks, atOnce }: Course)
   let positions = new Map<number, SearchPosition>(logs.map((_, partition) => [partition, 'end']))
   let reachedMs: number | null = null
   const responses: Match[][] = []
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     assert.ok(responses.length < 10_000, 'the search makes progress')
     const progress = new SearchProgress(positions, reachedMs, { records, bytes })
     const tasks: PartitionTask[] = []
-    for (let count = 0; count < looks || tasks.length > 0; ) {
+    for (let count = 0; count < looks || tasks.length > 0;) {
       const task = count < looks && tasks.length < atOnce ? progress.next() : null
       if (task !== null) {
         count++
@@ -90,9 +90,9 @@ const course = fc.record({
   atOnce: fc.integer({ min: 1, max: 3 }),
 })
 
-test('each match is found once, whatever the limits and the order of times', () => {
+test('each match is found once, whatever the limits and the order of times', async () => {
   const logs = fc.array(fc.array(fc.integer({ min: -1, max: 50 }), { maxLength: 20 }), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(logs, course, (times, limits) => {
       const found = namesOf(search(times, limits).flat())
       const wanted = times.flatMap((log, partition) =>
@@ -103,11 +103,11 @@ test('each match is found once, whatever the limits and the order of times', () 
   )
 })
 
-test('with enough time, the concatenated responses are in timestamp order', () => {
+test('with enough time, the concatenated responses are in timestamp order', async () => {
   const log = fc
     .array(fc.integer({ min: 0, max: 1000 }), { maxLength: 20 })
     .map((times) => times.toSorted((a, b) => a - b))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(log, { minLength: 1, maxLength: 4 }), course, (logs, limits) => {
       const times = search(logs, { ...limits, looks: 1000 }).flatMap((matches) =>
         matches.map(({ record }) => record.timestamp),

@@ -22,7 +22,7 @@ function scan(text: string, inputs: readonly RecordInput[]): { matches: number[]
   return result
 }
 
-test('every spelling of a text is a candidate', () => {
+test('every spelling of a text is a candidate', async () => {
   const letters = [...'aAkKiIİıßẞσςΣéÉ\u212a\u0307"\\/.𐐀𐐨\ufffd']
   const escapes = ['\\u0041', '\\u006B', '\\u00c9', '\\u0130', '\\u03A3', '\\ud801\\udc00', '\\"', '\\/']
   const textOf = (pieces: string[], maxLength: number): fc.Arbitrary<string> =>
@@ -33,7 +33,7 @@ test('every spelling of a text is a candidate', () => {
     value: content,
     headers: fc.array(fc.record({ key: content, value: content }), { maxLength: 1 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(textOf(letters, 2), fc.array(record, { minLength: 20, maxLength: 40 }), (text, inputs) => {
       const { matches, candidates } = scan(text, inputs)
       assert.deepEqual(

@@ -43,7 +43,7 @@ export class TopicDecoder {
 
   /** Yields all records in order. A chunk is never empty, and its memory is reserved until the next one is requested. */
   async *chunks(records: readonly LogRecord[]): AsyncGenerator<readonly DecodedRecord[], void, undefined> {
-    for (let start = 0; start < records.length; ) {
+    for (let start = 0; start < records.length;) {
       const chars = this.#account.memory.isUnderPressure ? SMALL_CHUNK_CHARS : CHUNK_CHARS
       const decoded = await this.#decoder.decode(this.#reader, records.slice(start), chars)
       const reservation = this.#account.open()

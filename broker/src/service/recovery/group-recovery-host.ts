@@ -36,7 +36,7 @@ async function lowerGroups(
   )
   // An open queue writes its state back until it is discarded, and may be reopened from that state. So the work is
   // complete only when a pass that follows a discard has nothing to write.
-  for (let hasWritten = true; hasWritten; ) {
+  for (let hasWritten = true; hasWritten;) {
     await queues.discardTruncated(active, logEnds)
     hasWritten = false
     const positions = await runOnGroups(options, active, (shard, groupId, nowMs) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { TestAuthentication } from '../../testing/authentication.ts'
@@ -51,7 +51,7 @@ test('a veto ends every open call once, the last listener first, even if a liste
 
 test('a result that arrives after the expiry but before its timer is not delivered', async () => {
   const { clock, context, session, reauthorizer } = start()
-  const wait = withResolvers<string>()
+  const wait = Promise.withResolvers<string>()
   const undelivered: string[] = []
   const call = { authorization: reauthorizer.watch(context, session) }
   const result = whileAuthorized(call, wait.promise, (job) => undelivered.push(job))

@@ -4,9 +4,9 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { MinuteRing } from './minute-ring.ts'
 import { MinuteRings } from './minute-rings.ts'
 
-test('property: a ring holds the values of its last minutes only', () => {
+test('property: a ring holds the values of its last minutes only', async () => {
   const steps = fc.array(fc.record({ step: fc.integer({ min: -3, max: 12 }), value: fc.integer({ min: 0, max: 999 }) }))
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (script) => {
       const ring = new MinuteRing(2, 8)
       const wanted = new Map<number, number>()

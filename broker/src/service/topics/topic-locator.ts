@@ -4,7 +4,7 @@
  * A missing topic is auto-created on first use if the client requests that and the broker's settings allow it.
  */
 
-import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isCutOffStandby, roleOf } from '../../metadata/sites.ts'
@@ -202,7 +202,7 @@ export class TopicLocator {
     })
     if (missing.length === 0) return failures
     const { access, clock } = this.#options
-    const { promise: timeout, resolve } = withResolvers<void>()
+    const { promise: timeout, resolve } = Promise.withResolvers<void>()
     const cancel = clock.schedule(CREATION_WAIT_MS, resolve)
     const creations = missing.map(async (name) => {
       try {

@@ -47,7 +47,7 @@ async function runWorkload(disk: FakeFileSystem, expected: ExpectedState): Promi
   await compactedLog.compact()
   await append(8)
   // Compact in rounds of a few keys, with appends in between.
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     hasMore = (await compactedLog.compact({ mapBytesMax: 32 * 5 })).hasMore
     await append(1)
   }

@@ -180,7 +180,7 @@ export class LogWorkload {
   }
 
   async #appendAndFlush(subject: LogUnderTest, count: number): Promise<void> {
-    for (let remainingCount = count; remainingCount > 0; ) {
+    for (let remainingCount = count; remainingCount > 0;) {
       const roundCount = Math.min(remainingCount, 1 + Math.floor(this.#random() * 3))
       this.#appendSome(subject, roundCount)
       remainingCount -= roundCount

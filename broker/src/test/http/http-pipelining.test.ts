@@ -1,4 +1,4 @@
-/** HTTP/1.1 pipelining. On Node 20, a response that is still queued emits no event when its connection closes. */
+/** HTTP/1.1 pipelining. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { test } from 'node:test'

@@ -210,7 +210,7 @@ test('a log with an election, a compacted range and a trailing control batch ret
     offsetsIn(await fetch(0, { requested: { partitionMaxBytes: 10 } }))[0]
   await until(async () => ((await firstOf()) ?? 0) > 0, 'a compaction')
   const seen: number[] = []
-  for (let next = 0; next < end; ) {
+  for (let next = 0; next < end;) {
     const found = await fetch(next)
     const offsets = offsetsIn(found)
     assert.ok(offsets.length > 0, 'every response has records')

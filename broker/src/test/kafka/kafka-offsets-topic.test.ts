@@ -71,7 +71,7 @@ async function fetch(topic: string, fetchOffset: number, partitionMaxBytes: numb
 /** Reads to the end as a lag monitor does: every fetch must bring a record, and the last one is just before the end. */
 async function eventsOf(groupId: string, partitionMaxBytes = 1 << 20): Promise<unknown[]> {
   const events = []
-  for (let next = (await fetch('__consumer_offsets', 0, 1)).logStartOffset; ; ) {
+  for (let next = (await fetch('__consumer_offsets', 0, 1)).logStartOffset; ;) {
     const { errorCode, highWatermark, records } = await fetch('__consumer_offsets', next, partitionMaxBytes)
     assert.equal(errorCode, 0)
     const bytes = Buffer.from(records as Buffer)

@@ -60,7 +60,7 @@ async function put(queue: string, value: string, query = ''): Promise<string> {
 /** The positions of the records that an ordinary consumer can read. */
 async function stored(topic: string): Promise<string[]> {
   const ids: string[] = []
-  for (let from = 'earliest'; ; ) {
+  for (let from = 'earliest'; ;) {
     const { records } = await http<{ records: { offset: number }[] }>(
       'GET',
       `topics/${topic}/records?partition=0&from=${from}`,

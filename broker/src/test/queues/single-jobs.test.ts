@@ -57,7 +57,7 @@ test('jobs are listed with their state, progress and last error, page by page', 
     )
   }
   const paged: string[] = []
-  for (let token: string | null = ''; token !== null; ) {
+  for (let token: string | null = ''; token !== null;) {
     const page: JobEntryPage = await http('GET', `listed/entries?count=1&pageToken=${token}`)
     paged.push(...page.jobs.map(({ id }) => id))
     token = page.nextPageToken

@@ -180,7 +180,7 @@ function tear(change: Extract<Change, { kind: 'write' }>, loss: CrashLoss, rando
   }
   if (loss.keep !== 'sectors') return [change]
   const parts: Change[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = Math.min(SECTOR_BYTES - ((position + at) % SECTOR_BYTES), bytes.length - at)
     if (random() < 0.5)
       parts.push({ kind: 'write', position: position + at, bytes: bytes.subarray(at, at + length), serial })

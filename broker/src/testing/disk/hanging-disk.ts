@@ -7,7 +7,6 @@
  * `SyncQueue`.
  */
 
-import { type Resolvers, withResolvers } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { FileHandle } from '../../storage/file-system.ts'
 import { type Sync, SyncQueue, type SyncQueueOptions } from '../../storage/sync-queue.ts'
@@ -19,7 +18,7 @@ export class HangingDisk {
   readonly #queue: SyncQueue
   readonly #files = new Set<HangingFile>()
   /** Resolves when the current hang ends. Null if the disk is not hanging. */
-  #hang: Resolvers<void> | null = null
+  #hang: PromiseWithResolvers<void> | null = null
   #hasHung = false
   #hasUnreportedError = false
 
@@ -28,7 +27,7 @@ export class HangingDisk {
   }
 
   hang(): void {
-    this.#hang ??= withResolvers()
+    this.#hang ??= Promise.withResolvers()
     this.#hasHung = true
   }
 

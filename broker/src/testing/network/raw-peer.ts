@@ -48,7 +48,7 @@ export class RawPeer {
       if (decoded.kind === 'frame') this.frames.push(decoded.frame)
       return true
     })
-    socket.on('data', (chunk) => reader.push(chunk))
+    socket.on('data', (chunk: Buffer) => reader.push(chunk))
     socket.on('error', () => undefined)
     socket.on('close', () => {
       this.isClosed = true

@@ -199,7 +199,7 @@ test('a crashed broker reports nothing; the others are notified immediately', as
 
 test('every message type is delivered, as a copy', async () => {
   const { clock, ends, listeners } = await pair()
-  const sample = fc.sample(anyMessage(ROUTE), 300)
+  const sample = await fc.sample(anyMessage(ROUTE), 300)
   for (const message of sample) ends[0].send(message)
   await pass(clock, 10)
   assert.equal(listeners[1].messages.length, sample.length)

@@ -55,11 +55,7 @@ export const BROKER_FAULT_KINDS = [
  * survive it together with the loss of a disk. Nor is `interrupted-move`, which needs five brokers. Faults of tiered storage need the option `tiering`.
  */
 export type BrokerFaultKind =
-  | (typeof BROKER_FAULT_KINDS)[number]
-  | 'scattered-flips'
-  | 'interrupted-move'
-  | TieringFaultKind
-  | SiteFaultKind
+  (typeof BROKER_FAULT_KINDS)[number] | 'scattered-flips' | 'interrupted-move' | TieringFaultKind | SiteFaultKind
 
 /** The conditions on the links between brokers while no fault is active. */
 export interface PeerLink {

@@ -27,8 +27,7 @@ export type FinalPolicy<K, V> = 'fail' | 'skip' | { readonly deadLetter: string 
 
 /** Either a final policy, or retries followed by the final policy in `otherwise` (default `fail`). */
 export type ErrorPolicy<K, V> =
-  | FinalPolicy<K, V>
-  | { readonly retry: RetryPolicy; readonly otherwise?: FinalPolicy<K, V> | undefined }
+  FinalPolicy<K, V> | { readonly retry: RetryPolicy; readonly otherwise?: FinalPolicy<K, V> | undefined }
 
 /**
  * Chooses a policy for each failure. Called again after each further attempt.

@@ -7,7 +7,7 @@ describe('tasks with keys', () => {
   it('keep the order of each key, never exceed the concurrency, and all finish unless they are removed (property)', async () => {
     const tasks = fc.array(fc.tuple(fc.option(fc.nat(3)), fc.nat(3)), { maxLength: 60 })
     await fc.assert(
-      fc.asyncProperty(tasks, fc.integer({ min: 1, max: 5 }), fc.nat(59), async (list, concurrency, dropAt) => {
+      fc.property(tasks, fc.integer({ min: 1, max: 5 }), fc.nat(59), async (list, concurrency, dropAt) => {
         const done: number[] = []
         const underWay = new Set<string>()
         let most = 0

@@ -4,7 +4,6 @@
  * (`bindStore`), so that its work belongs to their span.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
-import { isTraced } from '@stratalog/client'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import type { HandlerContext, RecordHandler } from './run-options.ts'
 
@@ -21,7 +20,7 @@ export interface ProcessTrace {
   error?: unknown
 }
 
-const CHANNEL = tracingChannel<unknown, ProcessTrace>('stratalog:consumer:process')
+const CHANNEL = tracingChannel<ProcessTrace, unknown>('stratalog:consumer:process')
 
 export function callHandler<K, V>(
   handler: RecordHandler<K, V>,
@@ -29,7 +28,7 @@ export function callHandler<K, V>(
   context: HandlerContext,
   group: string,
 ): unknown {
-  if (!isTraced(CHANNEL)) return handler(record, context)
+  if (!CHANNEL.hasSubscribers) return handler(record, context)
   const { attempt, signal } = context
   const trace: ProcessTrace = { group, record, attempt, signal, run: () => handler(record, context) }
   return CHANNEL.tracePromise(async () => await trace.run(), trace)

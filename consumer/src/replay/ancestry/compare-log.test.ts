@@ -92,8 +92,8 @@ test('a joined trail claims that offsets have no records only if they were read'
   assert.equal(await differsAt(joinTrails(trailOf([FIRST], 0, 2), emptyTrail(7, 9)), log), null)
 })
 
-test('a trail keeps a bounded number of fingerprints, with the first and the last', () => {
-  fc.assert(
+test('a trail keeps a bounded number of fingerprints, with the first and the last', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(1), { minLength: 1, maxLength: 100, size: 'max' }), (electionCounts) => {
       let leaderEpoch = 1
       const parts = electionCounts.map((count, offset) => {

@@ -5,8 +5,8 @@
  * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is kept
  * only for the first table. Every table's end-of-stream marker is removed, and `finish` writes one at the end.
  */
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { invariant } from '@stratalog/proto'
-import { nodeZstd } from '@stratalog/proto/records'
 import { setOwn } from '@stratalog/registry'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
@@ -109,8 +109,8 @@ export async function loadArrowWriter(
   const fail = missingFormatPackage(layout === 'file' ? 'feather' : 'arrow', '@uwdata/flechette')
   const arrow = await import('@uwdata/flechette').catch(fail)
   arrow.setCompressionCodec(arrow.CompressionType.ZSTD, {
-    encode: (bytes) => nodeZstd().zstdCompressSync(bytes),
-    decode: (bytes) => nodeZstd().zstdDecompressSync(bytes),
+    encode: (bytes) => zstdCompressSync(bytes),
+    decode: (bytes) => zstdDecompressSync(bytes),
   })
   return (target, columns, codec) => new ArrowTableWriter(arrow, target, columns, codec, layout)
 }

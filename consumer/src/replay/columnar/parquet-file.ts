@@ -3,9 +3,8 @@
  * footer. Its own row writer is not used, because it needs a whole row group as JavaScript values, which takes several
  * times the memory and time.
  */
-import { gzipSync } from 'node:zlib'
+import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { VERSION } from '@stratalog/proto'
-import { nodeZstd } from '@stratalog/proto/records'
 import type { ParquetWriter } from 'hyparquet-writer'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
 import type { PageFunctions, ParquetColumn, RowGroupContext } from './parquet-column.ts'
@@ -18,7 +17,7 @@ export type ParquetModule = typeof import('hyparquet-writer') & PageFunctions
 const CODECS = { none: 'UNCOMPRESSED', snappy: 'SNAPPY', gzip: 'GZIP', zstd: 'ZSTD' } as const
 const COMPRESSORS = {
   GZIP: (bytes: Uint8Array): Uint8Array => gzipSync(bytes),
-  ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdCompressSync(bytes),
+  ZSTD: (bytes: Uint8Array): Uint8Array => zstdCompressSync(bytes),
 }
 /** Parquet's Java library ignores the statistics of a file whose writer is not named in this form. */
 const CREATED_BY = `stratalog version ${VERSION} (build ${VERSION})`

@@ -85,7 +85,7 @@ export async function* walkAllHeaders(
   position: number,
 ): AsyncGenerator<LocatedHeader, void, undefined> {
   const bytes = await segmentBytes(file)
-  for (let start: number | undefined = position; start !== undefined; ) {
+  for (let start: number | undefined = position; start !== undefined;) {
     let last: LocatedHeader | null = null
     for await (last of walkHeaders(file, start)) yield last
     if (last !== null && last.position + last.header.sizeBytes === bytes.sizeBytes) return

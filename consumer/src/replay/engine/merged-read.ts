@@ -177,7 +177,7 @@ function inSlices(source: ReplaySource, sliceBytes: number): ReplaySource {
   return {
     ...source,
     async *read(split, options) {
-      for (let { fromOffset } = options, bytes = sliceBytes; bytes >= sliceBytes && fromOffset < split.endOffset; ) {
+      for (let { fromOffset } = options, bytes = sliceBytes; bytes >= sliceBytes && fromOffset < split.endOffset;) {
         const chunks: SourceChunk[] = []
         bytes = 0
         for await (const chunk of source.read(split, { ...options, fromOffset })) {

@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
-import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import { subjectOf } from '@stratalog/registry'
 import { withVersionOrder } from '../columnar/derive-type.ts'
 import { ownerOf } from '../columnar/match-fields.ts'
@@ -342,7 +341,6 @@ export async function resolveForm(
   if (format === 'ndjson' && fields === undefined)
     return unparsedValueForm(columnsMode === 'auto' ? 'text' : columnsMode)
   if (columnsMode === 'raw' || columnsMode === 'text') return unparsedValueForm(columnsMode)
-  assertExactJsonNumbers()
   const directoryColumnNames = requested.kind === 'files' && format !== 'ndjson' ? DIRECTORY_COLUMNS : []
   const builtInColumnNames = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
   // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
@@ -367,11 +365,4 @@ export async function resolveForm(
     ...(isChosen ? { chosen: true } : {}),
     ...(sampled.envelopes ? { envelopes: true } : {}),
   })
-}
-
-/** Throws UNSUPPORTED_FORMAT if this Node version would lose digits of large JSON numbers. */
-function assertExactJsonNumbers(): void {
-  if (SUPPORTS_RAW_JSON) return
-  const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
-  throw unsupportedFormat(message, 'Use Node 22 or later, or text or raw columns.')
 }

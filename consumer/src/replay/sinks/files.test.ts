@@ -60,7 +60,7 @@ test('a record that does not fit goes to the reject file in full, with the reaso
   assert.equal(splitFilePath(split, '.parquet'), 'topic=t/part=4/00000000000000000010-00000000000000000020.parquet')
 })
 
-test('packed records survive a round trip', () => {
+test('packed records survive a round trip', async () => {
   const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Buffer.from(array))
   const records = fc.array(
     fc.record(
@@ -77,7 +77,7 @@ test('packed records survive a round trip', () => {
       { noNullPrototype: true },
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(records, (given) => {
       const target = new CollectingTarget()
       const encoder = new PackedEncoder(target)

@@ -1,7 +1,6 @@
 /** Compresses a text output into one gzip member or zstd frame, in Node's thread pool. */
 import type { Transform } from 'node:stream'
-import { constants, createGzip } from 'node:zlib'
-import { nodeZstd } from '@stratalog/proto/records'
+import { constants, createGzip, createZstdCompress } from 'node:zlib'
 import type { ByteTarget } from './record-encoder.ts'
 
 export type TextCompression = 'gzip' | 'zstd'
@@ -18,9 +17,7 @@ export class StreamCompressor implements ByteTarget {
 
   constructor(target: ByteTarget, compression: TextCompression) {
     const stream =
-      compression === 'gzip'
-        ? createGzip()
-        : nodeZstd().createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } })
+      compression === 'gzip' ? createGzip() : createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } })
     this.#stream = stream
     stream.on('data', (bytes: Buffer) => {
       try {

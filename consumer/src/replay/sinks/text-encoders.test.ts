@@ -50,8 +50,8 @@ function expectedLine({ offset, timestamp, key, value, headers }: LogRecord): st
   })
 }
 
-test('NDJSON equals JSON.stringify of the record, for any bytes', () => {
-  fc.assert(
+test('NDJSON equals JSON.stringify of the record, for any bytes', async () => {
+  await fc.assert(
     fc.property(records, (given) => {
       const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, TEXT_SCHEMA), given)
       assert.equal(written.toString(), given.map((each) => `${expectedLine(each)}\n`).join(''))
@@ -99,10 +99,10 @@ function parseCsv(text: string): (string | null)[][] {
   return rows.slice(0, -1)
 }
 
-test('CSV survives a round trip through an RFC 4180 reader', () => {
+test('CSV survives a round trip through an RFC 4180 reader', async () => {
   const schema: OutputSchema = { mode: 'text', fields: [], place: true }
   const text = fc.option(fc.string({ unit: fc.constantFrom('a', '"', ',', '\n', '\r', 'é', ' ') }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(text, text)), (pairs) => {
       const given = pairs.map(([key, value], offset) => record({ offset, key, value, timestamp: 1_000 }))
       const { bytes: written } = encodeAll((target) => new CsvEncoder(target, schema, CSV_PLACE, EXACT), given)

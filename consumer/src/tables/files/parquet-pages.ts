@@ -1,7 +1,6 @@
 /** Reads the levels and physical values of Parquet column chunks. The package hyparquet decodes the pages. */
-import { gunzipSync } from 'node:zlib'
+import { gunzipSync, zstdDecompressSync } from 'node:zlib'
 import { bufferOf } from '@stratalog/proto'
-import { nodeZstd } from '@stratalog/proto/records'
 import { integerOfBytes } from '@stratalog/registry'
 import type { ColumnMetaData, DecodedArray, SchemaElement } from 'hyparquet'
 import type { ParquetColumn } from '../../replay/columnar/parquet-column.ts'
@@ -30,7 +29,7 @@ export interface DataPage {
 }
 
 const DECOMPRESSORS = {
-  ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdDecompressSync(bytes),
+  ZSTD: (bytes: Uint8Array): Uint8Array => zstdDecompressSync(bytes),
   GZIP: (bytes: Uint8Array): Uint8Array => gunzipSync(bytes),
 }
 

@@ -92,12 +92,12 @@ export class MemoryTopic {
   }
 
   async merge(): Promise<void> {
-    for (let head = await loadHead(this.table.store); head !== null; ) head = await this.sync.merge(head)
+    for (let head = await loadHead(this.table.store); head !== null;) head = await this.sync.merge(head)
   }
 
   /** Runs the maintenance that gives all files the current columns. */
   async rewrite(): Promise<void> {
-    for (let head = await loadHead(this.table.store); head !== null; ) head = await this.sync.rewrite(head)
+    for (let head = await loadHead(this.table.store); head !== null;) head = await this.sync.rewrite(head)
   }
 
   /** The rows with only their fields and `_rest`, and without null cells. */

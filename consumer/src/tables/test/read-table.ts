@@ -1,14 +1,15 @@
 /** Reads a table's current rows the way an Iceberg reader does: through its manifests, and with columns matched by id. */
+
 import assert from 'node:assert/strict'
+import { zstdDecompressSync } from 'node:zlib'
 import { currentSchema, keyOfPath, loadHead, type TableStorage } from '@stratalog/iceberg'
 import { currentManifests, type DataFileRecord, readLiveEntries } from '@stratalog/iceberg/write'
-import { nodeZstd } from '@stratalog/proto/records'
 import { parquetMetadata } from 'hyparquet'
 import { storedRows } from '../../replay/test/schema-export.ts'
 
 export type Row = Record<string, unknown>
 
-const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdDecompressSync(bytes) }
+const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => zstdDecompressSync(bytes) }
 
 export async function liveFiles(storage: TableStorage): Promise<DataFileRecord[]> {
   const head = await loadHead(storage.store)

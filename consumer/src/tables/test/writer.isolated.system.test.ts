@@ -10,7 +10,6 @@ import { S3_TEST_ENV, type S3TestServer, startS3TestServer } from '@stratalog/bu
 import { type Client, createClient } from '@stratalog/client'
 import { checkLocation, loadHead, parseTableLocation, type TableStorage } from '@stratalog/iceberg'
 import { createProducer, type Producer } from '@stratalog/producer'
-import { withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { runTableWriter, type TableEvent } from '../../index.ts'
 import { adoptTable } from '../writer/adopt-table.ts'
@@ -125,7 +124,7 @@ test('a commit whose response is lost, or that arrives after a later one, adds n
   s3.inject({ type: 'lost-response' }, { kind: 'put', key: 'late/metadata/v2.metadata.json', count: 1 })
   await runOnce('late')
   await send('late', [2])
-  const release = withResolvers<void>()
+  const release = Promise.withResolvers<void>()
   const key = `late/metadata/v${(await loadHead(table.store))!.version + 1}.metadata.json`
   s3.inject({ type: 'hold', until: release.promise }, { kind: 'put', key, count: 1 })
   {

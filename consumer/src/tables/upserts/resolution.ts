@@ -157,7 +157,7 @@ export class Resolution {
     if (missing === undefined) return false
     const sources: Fill['sources'][number][] = []
     const visited = new Set<number>()
-    for (let change = winner; missing.length > 0 && !visited.has(change); ) {
+    for (let change = winner; missing.length > 0 && !visited.has(change);) {
       visited.add(change)
       // A new key has a row already if the connector repeats the change.
       const moved = this.#movedFrom.get(change)

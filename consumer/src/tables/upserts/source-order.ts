@@ -45,7 +45,7 @@ export function findHolds(
   const isHeld = ({ partition, offset }: Place): boolean => offset >= (holds.get(partition) ?? Number.POSITIVE_INFINITY)
   const mayArrive = ({ timestamp }: Place): boolean =>
     completeUntilMs < timestamp + KEY_CHANGE_WAIT_MS || Math.abs(nowMs - timestamp) < KEY_CHANGE_WAIT_MS
-  for (let hasChanged = true; hasChanged; ) {
+  for (let hasChanged = true; hasChanged;) {
     hasChanged = false
     for (const half of halves) {
       const other = bySide[1 - half.side]!.get(half.position)

@@ -45,7 +45,7 @@ test('tasks cover the planned ranges exactly, and do not exceed their number', a
   const counts = fc.array(fc.nat(60), { minLength: 1, maxLength: 6 })
   const limits = fc.record({ taskCount: fc.integer({ min: 1, max: 5 }), taskBytes: fc.integer({ min: 1, max: 50 }) })
   await fc.assert(
-    fc.asyncProperty(counts, limits, async (recordCounts, roundLimits) => {
+    fc.property(counts, limits, async (recordCounts, roundLimits) => {
       const { tasks, offsets } = await plan(logOf(...recordCounts), [], roundLimits)
       const positions = recordCounts.map(() => 0)
       for (const { partition, startOffset, endOffset } of tasks.flat()) {

@@ -129,7 +129,7 @@ function divideIntoTasks(splits: readonly ReplaySplit[], { taskCount, taskBytes 
   for (const split of splits) {
     const { topic, partition } = split
     const bytesPerOffset = Math.max(split.bytes, 1) / (split.endOffset - split.startOffset)
-    for (let startOffset = split.startOffset; startOffset < split.endOffset; ) {
+    for (let startOffset = split.startOffset; startOffset < split.endOffset;) {
       if (freeBytes <= 0) {
         tasks.push([])
         // The last task takes what rounding has left over.

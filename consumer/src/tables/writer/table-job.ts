@@ -95,7 +95,7 @@ export class TableJob {
   /** Keeps the table current until {@link stop} is called. It reports errors and retries, and never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#controller
-    for (let failureCount = 0; !signal.aborted; ) {
+    for (let failureCount = 0; !signal.aborted;) {
       const startMs = performance.now()
       const result = await this.#sync.round().catch(asStratalogError)
       if (signal.aborted) break
@@ -121,7 +121,7 @@ export class TableJob {
 
   /** Commits the records that the table lacks now, and maintains it. Errors: the first one. */
   async runOnce(): Promise<void> {
-    for (let lostCount = 0; ; ) {
+    for (let lostCount = 0; ;) {
       const { head, outcome, error } = await this.#sync.round()
       lostCount = outcome === 'lost' ? lostCount + 1 : 0
       if (error !== null && outcome !== 'behind') throw error

@@ -1,7 +1,6 @@
 /** The tables that one writer owns. It starts and stops their jobs as the brokers' assignments change. */
 import type { Client, TableAssignment, TableWriterError } from '@stratalog/client'
-import { asStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
-import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { asStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { connectSchemaRegistry } from '@stratalog/registry/client'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
@@ -42,12 +41,8 @@ export class TableJobs implements AsyncDisposable {
     }
   }
 
-  /** Errors: UNSUPPORTED_FORMAT if a package is missing or Node is too old; INVALID_CONFIG for the registry. */
+  /** Errors: UNSUPPORTED_FORMAT if a package is missing; INVALID_CONFIG for the registry. */
   static async open(client: Client, settings: WriterSettings): Promise<TableJobs> {
-    if (!SUPPORTS_RAW_JSON) {
-      const message = `a table writer needs Node 22 or later, not ${process.versions.node}, to keep all digits of numbers`
-      throw new StratalogError('UNSUPPORTED_FORMAT', message, { hint: 'Upgrade Node, or run `stratalog table run`.' })
-    }
     if (settings.schemaRegistry !== undefined) connectSchemaRegistry(settings.schemaRegistry)
     await Promise.all([loadParquet(PARQUET_HINT), loadParquetReader()])
     return new TableJobs(client, settings)

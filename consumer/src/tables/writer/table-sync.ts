@@ -244,7 +244,7 @@ export class TableSync {
   async #purge(base: TableHead): Promise<TableHead> {
     const { topic, table, onEvent } = this.#parts
     const untilMs = table.nowMs() - Math.min(table.snapshotRetentionMs(), PURGE_DELAY_MS_MAX)
-    for (let head = base; ; ) {
+    for (let head = base; ;) {
       const next = await this.#maintainInTurn(head, (latest) => this.#upsertMaintenance.merge(latest, untilMs))
       if (next === null) return head
       head = next

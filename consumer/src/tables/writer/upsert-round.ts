@@ -162,7 +162,7 @@ export class UpsertCommit {
     })
     const leaderEpochs = ends.map(({ leaderEpoch }) => leaderEpoch)
     let offsets = ends.map(({ stableEnd }, partition) => Math.min(startOffsets[partition] ?? 0, stableEnd))
-    for (let draft = start; ; ) {
+    for (let draft = start; ;) {
       const position = { ...checkpoint, offsets, leaderEpochs, trails: [] }
       const plan = await planRound({ ...log, ends: async () => ends }, position, limits)
       if (plan.error !== null) throw plan.error

@@ -28,7 +28,7 @@ describe('a run', () => {
       start: ({ path }: { path: string }) => path === GroupsService.heartbeat.path && happened.push('asked'),
       asyncEnd: ({ path }: { path: string }) => path === GroupsService.heartbeat.path && happened.push('answered'),
     }
-    const calls = tracingChannel<unknown, { path: string }>('stratalog:client:call')
+    const calls = tracingChannel<{ path: string }>('stratalog:client:call')
     calls.subscribe(subscribers as never)
     const running = subscription.run({
       order: 'partition',

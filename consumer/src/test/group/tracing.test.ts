@@ -11,7 +11,7 @@ it('reports each attempt with record and headers, and runs the handler in the su
   await using world = await GroupWorld.start(1)
   const headers = [{ key: 'traceparent', value: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01' }]
   await world.client.admin.produceRecords({ topic: 't', partition: 0, records: [{ value: 'x', headers }] })
-  const channel = tracingChannel<unknown, ProcessTrace>('stratalog:consumer:process')
+  const channel = tracingChannel<ProcessTrace, unknown>('stratalog:consumer:process')
   const spans = new AsyncLocalStorage<string>()
   const events: string[] = []
   const note = (event: string) => (trace: ProcessTrace) => void events.push(`${event} ${trace.attempt}`)
@@ -47,7 +47,7 @@ it('reports each attempt with record and headers, and runs the handler in the su
 it('reports each batch of a loop, until the next one is requested or the loop exits', async () => {
   await using world = await GroupWorld.start(1)
   for (const value of ['a', 'b']) await world.write(0, [value])
-  const channel = tracingChannel<unknown, BatchTrace>('stratalog:consumer:batch')
+  const channel = tracingChannel<BatchTrace, unknown>('stratalog:consumer:batch')
   const events: string[] = []
   const subscribers = {
     start: ({ batch }: BatchTrace) => void events.push(`start ${batch.baseOffset}`),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue, listQueues } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { intercept, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
@@ -24,7 +24,7 @@ test(
     await assert.rejects(taken.progress('x'.repeat(4096)), { code: 'INVALID_CONFIG' })
     await assert.rejects(delayed.retry({ delayMs: -1 }), { code: 'INVALID_CONFIG' })
     await delayed.retry({ error: new Error('busy') })
-    const jobs = await collect(queue.jobs())
+    const jobs = await Array.fromAsync(queue.jobs())
     assert.deepEqual(
       jobs.map(({ value, state, attempt, progress, lastError }) => [value, state, attempt, progress, lastError]),
       [
@@ -34,7 +34,7 @@ test(
       ],
     )
     assert.ok(jobs[1]!.retryAt! > Date.now() + HOUR_MS / 2)
-    assert.deepEqual(await collect(queue.jobs({ state: 'ready' })), [await queue.getJob(readyId)])
+    assert.deepEqual(await Array.fromAsync(queue.jobs({ state: 'ready' })), [await queue.getJob(readyId)])
     assert.deepEqual(await queue.getJob('order 7'), jobs[0])
     assert.deepEqual([await queue.removeJob('order 7'), await queue.removeJob(readyId)], [true, true])
     assert.deepEqual([await queue.getJob(readyId), await queue.removeJob(readyId)], [null, false])
@@ -46,7 +46,7 @@ test('a listing has several pages, and includes a job that cannot be read', WITH
   await using queue = createQueue<number>(world.client, 'pages')
   await queue.putMany(range(0, 250))
   await world.client.admin.produceRecords({ topic: 'pages', records: [{ value: 'not JSON' }] })
-  const jobs = await collect(queue.jobs())
+  const jobs = await Array.fromAsync(queue.jobs())
   assert.throws(() => jobs.pop()?.value, { code: 'SERIALIZATION_FAILED' })
   assert.deepEqual(
     jobs.map(({ value }) => value),
@@ -60,10 +60,10 @@ test('schedules and delayed jobs are listed separately', WITH_TIMEOUT, async () 
   const id = await queue.put('once', { at, key: 'ann', priority: 'low' })
   await queue.put('yearly', { cron: '0 8 1 1 *', timeZone: 'Europe/Berlin', id: 'report' })
   const once = { id, state: 'scheduled', value: 'once', key: 'ann', headers: [], priority: 'low', runAt: at.getTime() }
-  assert.deepEqual(await collect(queue.delayedJobs()), [
+  assert.deepEqual(await Array.fromAsync(queue.delayedJobs()), [
     { ...once, everyMs: null, cron: null, timeZone: null, owner: null },
   ])
-  const schedules = await collect(queue.schedules())
+  const schedules = await Array.fromAsync(queue.schedules())
   assert.deepEqual(schedules, [await queue.getJob('report')])
   assert.deepEqual([schedules[0]?.cron, schedules[0]?.timeZone], ['0 8 1 1 *', 'Europe/Berlin'])
   const summary = (await listQueues({ bootstrap: world.broker.bootstrap })).find(({ name }) => name === 'later')
@@ -108,7 +108,7 @@ test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async
     await queue.join()
   }
   world.broker.passTime(2 * HOUR_MS)
-  const letters = await collect(queue.dead.jobs())
+  const letters = await Array.fromAsync(queue.dead.jobs())
   assert.equal(letters[0]?.error.message, 'the server is down')
   assert.equal(await queue.dead.retry({ ids: [] }), 0)
   assert.equal(await queue.dead.retry({ ids: [letters[2]!.id, '0@999'] }), 1)

@@ -1,8 +1,7 @@
 /** Closing a queue, and stopping its workers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
-import { collect, NEVER_MS, until } from '@stratalog/test-support'
+import { NEVER_MS, until } from '@stratalog/test-support'
 import { createQueue, type Job } from '../../index.ts'
 import { QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
@@ -39,7 +38,7 @@ test('a worker whose client is closed while it starts ends without an error', WI
 test('close waits for handlers, which may still put jobs, and for puts in flight', WITH_TIMEOUT, async () => {
   const queue = createQueue<string>(world.client, 'draining')
   await queue.put('first')
-  const [started, release] = [withResolvers<void>(), withResolvers<void>()]
+  const [started, release] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const running = queue.run({
     handler: async () => {
       started.resolve()
@@ -86,7 +85,7 @@ test(
   async () => {
     const queue = createQueue<string>(world.client, 'hanging', { lockMs: NEVER_MS })
     await queue.put('job')
-    const started = withResolvers<AbortSignal>()
+    const started = Promise.withResolvers<AbortSignal>()
     const running = queue.run({ handler: ({ signal }) => new Promise(() => started.resolve(signal)) })
     const signal = await started.promise
     await Promise.all([queue.close({ timeoutMs: NEVER_MS }), queue.close({ timeoutMs: 0 }), running])
@@ -100,7 +99,7 @@ test('during an outage, close completes and an aborted run returns', WITH_TIMEOU
   const closing = createQueue<string>(world.client, 'outage')
   await using stopping = createQueue<string>(world.client, 'outage')
   await closing.putMany(['a', 'b'])
-  const release = withResolvers<void>()
+  const release = Promise.withResolvers<void>()
   const stop = new AbortController()
   const handler = (): Promise<void> => release.promise
   const runs = [closing.run({ handler }), stopping.run({ handler, signal: stop.signal })]
@@ -119,7 +118,7 @@ test('close stores results that were not awaited, ends loops, and fails waiting 
   const queue = createQueue<string>(world.client, 'taking')
   await queue.put('job')
   const job: Job<string> = await queue.take()
-  const [looping, refused] = [collect(queue), assert.rejects(queue.take(), CLOSED)]
+  const [looping, refused] = [Array.fromAsync(queue), assert.rejects(queue.take(), CLOSED)]
   await until(async () => (await queue.stats()).waitingWorkers > 0, 'the takes')
   const done = job.done()
   await Promise.all([queue.close(), done, refused])
@@ -146,9 +145,9 @@ test('every call of a closed queue fails with CLIENT_CLOSED, and close may be re
     queue.controls(),
     queue.dead.peek(),
     queue.dead.retry(),
-    collect(queue),
-    collect(queue.jobs()),
-    collect(queue.schedules()),
+    Array.fromAsync(queue),
+    Array.fromAsync(queue.jobs()),
+    Array.fromAsync(queue.schedules()),
   ]
   await Promise.all(calls.map((call) => assert.rejects(call, CLOSED)))
   await queue.close()

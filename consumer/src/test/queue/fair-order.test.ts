@@ -1,7 +1,7 @@
 /** Fair order, and floods of one key. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
@@ -83,7 +83,7 @@ for (const order of ['fair', 'key'] as const) {
     await using queue = createQueue<number>(world.client, name)
     assert.equal((await queue.stats()).ready, 3998)
     assert.equal((await queue.getJob('0@2999'))?.value, 2999)
-    assert.equal((await collect(queue.jobs())).length, 3998)
+    assert.equal((await Array.fromAsync(queue.jobs())).length, 3998)
     assert.deepEqual(await takeAndAcknowledge(queue, 300), range(0, 301).slice(1))
     await world.client.admin.alterTopicConfig(name, {
       set: { 'queue.order': 'fifo' },

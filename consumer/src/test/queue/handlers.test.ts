@@ -110,8 +110,8 @@ test('blocking handlers leave the event loop time to renew locks', WITH_TIMEOUT,
 
 test('a trace continues from every kind of put to the handler', WITH_TIMEOUT, async (t) => {
   const spans = new AsyncLocalStorage<string>()
-  const sends = tracingChannel<unknown, SendTrace>('stratalog:producer:send')
-  const processing = tracingChannel<string, JobTrace>('stratalog:consumer:process')
+  const sends = tracingChannel<SendTrace, unknown>('stratalog:producer:send')
+  const processing = tracingChannel<JobTrace, string>('stratalog:consumer:process')
   const ended: string[] = []
   const subscribers = {
     start: ({ record }: SendTrace) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { intercept, loseNextResponse, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
@@ -33,7 +33,7 @@ test('a job keeps its id among the dead letters, and after a redrive', WITH_TIME
   assert.equal(await failNext(queue), first)
   assert.equal(await queue.dead.removeJob(second!), true)
   assert.deepEqual(
-    (await collect(queue.dead.jobs())).map(({ id }) => id),
+    (await Array.fromAsync(queue.dead.jobs())).map(({ id }) => id),
     [first],
   )
 })
@@ -46,7 +46,7 @@ test('a job that fails in two groups has two dead letters with distinct ids', WI
   assert.equal((await audit.dead.getJob(id))?.group, 'audit')
   await failNext(queue)
   assert.deepEqual(
-    (await collect(queue.dead.jobs())).map((letter) => letter.id),
+    (await Array.fromAsync(queue.dead.jobs())).map((letter) => letter.id),
     [`${id}/audit`, id],
   )
   assert.equal(await queue.dead.removeJob(`${id}/audit`), true)

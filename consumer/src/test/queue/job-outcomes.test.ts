@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { createProducer } from '@stratalog/producer'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 import { QueueFixture, WITH_TIMEOUT } from './queue-world.ts'
 
@@ -31,7 +31,7 @@ test('a schedule that must not overlap skips runs until the previous one is done
   await using queue = createQueue<string>(fixture.client, 'overlap')
   await queue.put('sync', { id: 'sync', everyMs: 3_600_000, overlap: 'skip' })
   const passRun = async (): Promise<void> => {
-    const nextRun = async () => Number((await collect(queue.schedules()))[0]?.runAt)
+    const nextRun = async () => Number((await Array.fromAsync(queue.schedules()))[0]?.runAt)
     const skipped = await nextRun()
     fixture.broker.passTime(3_600_000)
     await until(async () => (await nextRun()) > skipped, 'the run is due')
@@ -79,7 +79,7 @@ test('a permanent error is not retried, and half an emoji in it does not end the
   })
   const running = queue.run({ handler: () => Promise.reject(error), signal: stopping.signal, onAbort: 'reject' })
   await until(async () => (await queue.stats()).dead === 1, 'the job is dead')
-  const [letter] = await collect(queue.dead.jobs())
+  const [letter] = await Array.fromAsync(queue.dead.jobs())
   assert.deepEqual([letter?.attempts, letter?.error?.message], [1, 'bad \ufffd: no such user'])
   stopping.abort()
   await assert.rejects(running, { code: 'CANCELLED' })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue, type QueueCallOptions } from '../../index.ts'
 import { intercept, loseNextResponse, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
@@ -25,9 +25,9 @@ function everyCall(queue: Queue<string>, options: QueueCallOptions): Promise<unk
     queue.removeJob('unknown', options),
     queue.resume(options),
     queue.controls(options),
-    collect(queue.jobs(options)),
-    collect(queue.schedules(options)),
-    collect(queue.delayedJobs(options)),
+    Array.fromAsync(queue.jobs(options)),
+    Array.fromAsync(queue.schedules(options)),
+    Array.fromAsync(queue.delayedJobs(options)),
     queue.dead.peek(1, options),
     queue.dead.count(options),
     queue.dead.retry(options),

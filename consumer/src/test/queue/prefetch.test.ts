@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { withResolvers } from '@stratalog/proto'
 import { createQueue } from '../../index.ts'
 
 let broker: TestBroker
@@ -24,8 +23,8 @@ test('a fast worker that stalls keeps only its current job, and other workers pr
   const count = 2000
   await queue.putMany(Array.from({ length: count }, (_, n) => n))
   const done = new Set<number>()
-  const stuck = withResolvers<void>()
-  const release = withResolvers<void>()
+  const stuck = Promise.withResolvers<void>()
+  const release = Promise.withResolvers<void>()
   const stop = new AbortController()
   const first = queue.run({
     signal: stop.signal,

@@ -4,7 +4,6 @@ import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { withResolvers } from '@stratalog/proto'
 import { completes, NEVER_MS, testRandom } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 
@@ -185,8 +184,8 @@ test('cancelled takes get no jobs', async () => {
 test('a stopping worker withholds only the job in progress from other workers', async () => {
   await using jobs = createQueue<string>(client, 'stopping')
   const stop = new AbortController()
-  const slow = withResolvers<void>()
-  const begun = withResolvers<void>()
+  const slow = Promise.withResolvers<void>()
+  const begun = Promise.withResolvers<void>()
   const handler = (): Promise<void> => {
     begun.resolve()
     return slow.promise

@@ -1,7 +1,7 @@
 /** A queue object whose topic does not exist yet, differs from its options, or changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
@@ -18,7 +18,7 @@ test('a queue that does not exist reads as empty, and is not created', WITH_TIME
   await using queue = createQueue(world.client, 'absent', { order: 'key', rateLimit: { max: 1, periodMs: 1 } })
   assert.deepEqual(await queue.controls(), { paused: false, rateLimit: null, bindings: [] })
   const listings = [queue.jobs(), queue.schedules(), queue.delayedJobs(), queue.dead.jobs()]
-  const lists = await Promise.all([queue.peek(), queue.dead.peek(), ...listings.map(collect<unknown>)])
+  const lists = await Promise.all([queue.peek(), queue.dead.peek(), ...listings.map(Array.fromAsync<unknown>)])
   assert.deepEqual(lists.flat(), [])
   assert.deepEqual(
     await Promise.all([
@@ -137,5 +137,5 @@ test('a delayed putMany may be larger than one request', WITH_TIMEOUT, async () 
   await using queue = createQueue<number>(world.client, 'long')
   const ids = await queue.putMany(range(0, 1100), { delayMs: 3_600_000 })
   assert.deepEqual([new Set(ids).size, (await queue.stats()).scheduled], [1100, 1100])
-  assert.equal((await collect(queue.delayedJobs())).length, 1100)
+  assert.equal((await Array.fromAsync(queue.delayedJobs())).length, 1100)
 })

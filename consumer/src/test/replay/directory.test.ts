@@ -26,7 +26,7 @@ describe('a data directory', () => {
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('control' as const) }) },
       { weight: 2, arbitrary: fc.record({ kind: fc.constant('roll' as const) }) },
     )
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 1, maxLength: 25 }),
       fc.constantFrom(...CODECS),
       fc.integer({ min: 1, max: 3_000 }),

@@ -8,7 +8,6 @@ import {
 } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { SchemasService, StratalogError } from '@stratalog/proto'
-import { collect } from '@stratalog/test-support'
 import { type ConsumerOptions, type ConsumerRecord, createConsumer } from '../../index.ts'
 import { QueueFixture } from '../queue/queue-world.ts'
 
@@ -84,7 +83,7 @@ export class SerdeFixture extends QueueFixture {
   ): Promise<ConsumerRecord<K, V>[]> {
     const consumer = createConsumer(client, options)
     try {
-      return await collect(await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' }))
+      return await Array.fromAsync(await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' }))
     } finally {
       await consumer.close()
     }

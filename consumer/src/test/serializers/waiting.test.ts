@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { describe, it } from 'node:test'
 import { avro, json, type Serde, StratalogError } from '@stratalog/client'
 import { createProducer, type DeliveryFailure } from '@stratalog/producer'
-import { collect, until } from '@stratalog/test-support'
+import { until } from '@stratalog/test-support'
 import { createConsumer, createQueue } from '../../index.ts'
 import { WITH_TIMEOUT } from '../queue/queue-world.ts'
 import {
@@ -148,20 +148,22 @@ describe('a consumer', WITH_TIMEOUT, () => {
         until: 'end',
       })
     const closed = await open()
-    const nothing = collect(closed)
+    const nothing = Array.fromAsync(closed)
     await untilRetried(registry)
     await closed.close()
     assert.deepEqual(await nothing, [])
 
     const subscription = await open()
     const controller = new AbortController()
-    const aborted = assert.rejects(collect(subscription.records({ signal: controller.signal })), { code: 'CANCELLED' })
+    const aborted = assert.rejects(Array.fromAsync(subscription.records({ signal: controller.signal })), {
+      code: 'CANCELLED',
+    })
     await untilRetried(registry)
     controller.abort()
     await aborted
     assert.equal(subscription.position({ topic, partition: 0 }), 0)
     await subscription.seek({ topic, partition: 0 }, { offset: 2 })
-    const batches = collect(subscription.batches())
+    const batches = Array.fromAsync(subscription.batches())
     registry.start()
     assert.deepEqual(
       (await batches).flatMap((batch) => Array.from(batch, ({ value }) => value)),
@@ -217,9 +219,9 @@ describe('a queue', WITH_TIMEOUT, () => {
       (await views[0].peek(20)).map(({ value }) => value),
       items(20),
     )
-    assert.deepEqual((await collect(views[1].jobs())).map(({ value }) => value).slice(0, 20), items(20))
+    assert.deepEqual((await Array.fromAsync(views[1].jobs())).map(({ value }) => value).slice(0, 20), items(20))
     assert.deepEqual((await views[2].getJob(delayedId))?.value, { n: 100 })
-    assert.deepEqual((await collect(views[3].schedules()))[0]?.value, { n: 101 })
+    assert.deepEqual((await Array.fromAsync(views[3].schedules()))[0]?.value, { n: 101 })
 
     await (await queue.take()).fail('on purpose')
     const dead = createQueue(fixture.client, 'routes.dead', { serde: SERDE })

@@ -89,9 +89,7 @@ module.exports = async function useLibraries(load, { hasOptionalDependencies = t
 
   const cluster = await library.startTestCluster()
   const client = library.createClient({ bootstrap: cluster.bootstrap })
-  // Inferring columns requires Node 22.
-  const hasColumnar = hasOptionalDependencies && JSON.rawJSON !== undefined
-  await useTopics(library, client, hasColumnar ? ['ndjson', 'parquet', 'arrow'] : ['ndjson'])
+  await useTopics(library, client, hasOptionalDependencies ? ['ndjson', 'parquet', 'arrow'] : ['ndjson'])
   await useQueue(library, client)
   await client.close()
   await cluster[Symbol.asyncDispose]()

@@ -35,7 +35,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const callOptions = { signal: options.signal, timeoutMs: client.options.requestTimeoutMs + transactionWaitMs }
   const entries: stratalog.v1.GroupStateEntry[] = []
   const denied = new Set<string>()
-  for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor; ) {
+  for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor;) {
     const request: stratalog.v1.ExportGroupsRequest.$Properties = { cursor, transactionWaitMs }
     const page = await sendRequest(client, BackupService.exportGroups, request, callOptions)
     for (const entry of page.entries) entries.push(entry)

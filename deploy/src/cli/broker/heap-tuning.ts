@@ -7,8 +7,6 @@
  *
  * - Buffers count towards the heap's own limit, which is set to three times the live heap. By default, every 64 MiB of
  *   buffers that survive the young generation trigger a full collection: three per second at 160 MB/s.
- * - The young generation may grow to 32 MB. Buffer allocations also trigger its collection. A larger young generation
- *   is collected less often, so buffers are released before they can be promoted during replication.
  * - Scavenges run on one thread, because there is too little work to parallelize.
  * - Pretenuring is off. With a thousand busy partitions V8 would allocate entries and waiters directly in the old
  *   generation, where they keep their payloads alive until a full collection.
@@ -23,7 +21,6 @@ import { getHeapSpaceStatistics } from 'node:v8'
 import { raiseMallocTrimThreshold } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
-const YOUNG_GENERATION_MIB = { min: 4, max: 32 }
 /** Under a memory limit, the young generation stops growing at about this share of it. V8 would give it 128 MiB. */
 const YOUNG_GENERATION_SHARE = 1 / 32
 /** After a full collection the limit is the live heap times (1 + percent / 100). */
@@ -38,7 +35,6 @@ const RETAINING_SCALE_MIN = 0.4
 export function tuneHeapForBroker(budgetScale = 1): void {
   const scaled = ({ min, max }: { min: number; max: number }): number => Math.max(min, Math.round(max * budgetScale))
   setV8Flags({
-    'scavenger-max-new-space-capacity-mb': scaled(YOUNG_GENERATION_MIB),
     'parallel-scavenge': false,
     'allocation-site-pretenuring': false,
     'external-memory-accounted-in-global-limit': true,

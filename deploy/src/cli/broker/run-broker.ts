@@ -73,7 +73,7 @@ export async function runBroker(options: BrokerOptions): Promise<void> {
     process.exitCode = failure.exitStatus
   } finally {
     // An open channel to the parent would keep this process alive.
-    if (process.connected) process.disconnect()
+    if (process.connected) process.disconnect?.()
   }
 }
 

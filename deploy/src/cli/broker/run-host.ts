@@ -1,7 +1,7 @@
 /** `stratalog broker --processes N`: runs the brokers of a host as child processes, until a signal. */
 
 import { type BrokerConfig, createLogger, type HostProbes, type Logger } from '@stratalog/broker'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import type { ExitStatus } from '../../diagnostics/exit-status.ts'
@@ -37,7 +37,7 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
     .map((each, position) => ({ ...processOptionsOf(each, run.options, position === 0), stopTimeoutMs }))
     .map((options) => new SupervisedBroker(options, logger))
   // A new broker waits for an existing one, so that a start that fails, such as a second one, registers nothing.
-  const { promise: mayJoin, resolve: allowJoining } = withResolvers<void>()
+  const { promise: mayJoin, resolve: allowJoining } = Promise.withResolvers<void>()
   const newIds = plan.filter(({ index, hasJoined }) => index > 0 && !hasJoined).map(({ brokerId }) => brokerId)
   if (!plan.some(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)) allowJoining()
   const onFailedStart = (): boolean => {

@@ -36,9 +36,9 @@ test('an empty input has no lines, a lone newline has one empty line', () => {
 
 const cuts = fc.array(fc.nat(40), { maxLength: 20 })
 
-test('any chunking gives the same lines as splitting the whole', () => {
+test('any chunking gives the same lines as splitting the whole', async () => {
   const bytes = fc.array(fc.oneof(fc.constant(0x0a), fc.integer({ min: 0, max: 255 })), { maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, cuts, (content, cutAt) => {
       const whole = Buffer.from(content)
       const lines = split(cutUp(whole, cutAt))
@@ -50,9 +50,9 @@ test('any chunking gives the same lines as splitting the whole', () => {
   )
 })
 
-test('UTF-16 characters are never split, even if adjacent bytes look like a newline', () => {
+test('UTF-16 characters are never split, even if adjacent bytes look like a newline', async () => {
   const text = fc.array(fc.constantFrom('a', '\n', '\u0a00', '\u000a\u0a0a', 'ਊ'), { maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(text, cuts, (characters, cutAt) => {
       const whole = characters.join('')
       const lines = split(cutUp(Buffer.from(whole, 'utf16le'), cutAt), 1000, Buffer.from('\n', 'utf16le'))

@@ -233,7 +233,7 @@ test('a cell after the sample must fit the inferred type, unless it is skipped',
 test('any text survives as a cell', async () => {
   const cell = fc.string({ unit: fc.constantFrom(...'a1 ,;"\r\n\0é😀') })
   const rows = fc.array(fc.tuple(fc.option(cell), cell), { maxLength: 5 })
-  const property = fc.asyncProperty(rows, fc.constantFrom('\n', '\r\n', '\r'), async (table, end) => {
+  const property = fc.property(rows, fc.constantFrom('\n', '\r\n', '\r'), async (table, end) => {
     const lines = table.map(([a, b], id) => `${id},${a === null ? '' : quoteIfNeeded(a)},${quoteIfNeeded(b)}`)
     const expected = table.map(([a, b], id) => JSON.stringify({ id: String(id), a, b }))
     assert.deepEqual(await read(['id,a,b', ...lines].join(end), AS_TEXT), expected)

@@ -9,7 +9,7 @@ import type { DuckDBResult } from '@duckdb/node-api'
 import { type Client, throwIfAborted } from '@stratalog/client'
 import { PARALLELISM } from '@stratalog/consumer/option-values'
 import { FilePool } from '@stratalog/consumer/tables'
-import { decodeText, formatCount, pluralize, withResolvers } from '@stratalog/proto'
+import { decodeText, formatCount, pluralize } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { CommandError, fileError, interruptedError, outputError, usageError } from '../../diagnostics/command-error.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
@@ -83,7 +83,7 @@ class ResultPrinter {
   async #write(text: string): Promise<void> {
     throwIfAborted(this.#signal)
     if (text === '') return
-    const { promise, resolve, reject } = withResolvers<void>()
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
     const stopListening = whenAborted(this.#signal, () => resolve())
     writeRecordData(text).then(resolve, (error: NodeJS.ErrnoException) => {
       this.isOutputClosed = error.code === 'EPIPE'

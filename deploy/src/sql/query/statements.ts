@@ -83,7 +83,7 @@ function* tokenize(script: string): Generator<Token, void, undefined> {
 function blockCommentEnd(script: string, position: number): number | null {
   const delimiter = /\/\*|\*\//g
   delimiter.lastIndex = position
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const match = delimiter.exec(script)
     if (match === null) return null
     depth += match[0] === '/*' ? 1 : -1

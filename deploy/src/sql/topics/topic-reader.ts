@@ -321,7 +321,7 @@ async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogCon
     let columns = withPartitioning(upsertColumns(tail.columns, envelope), { ...DEFAULT_TABLE_SETTINGS, mode: 'upsert' })
     const logRanges = base?.logRanges.map(splitOf) ?? []
     const totals = { misfitCount: 0, rejectedCount: 0, skipped: [] as ReplayGap[] }
-    for (let remaining = tail.ranges; remaining.length > 0; ) {
+    for (let remaining = tail.ranges; remaining.length > 0;) {
       const ranges = firstShare(remaining, parallelism * TASK_RECORD_COUNT)
       const { tasks } = await planTasks(tail.name, ranges, context)
       const unfinished = rangesAfter(remaining, ranges).map(({ partition }) => partition)

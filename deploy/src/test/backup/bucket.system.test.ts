@@ -5,7 +5,7 @@ import { dirname } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { type S3TestServer, startS3TestServer } from '@stratalog/bucket/testing'
-import { type StateKind, withResolvers } from '@stratalog/proto'
+import type { StateKind } from '@stratalog/proto'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { BackupTestCluster } from './backup-test-cluster.ts'
@@ -216,7 +216,7 @@ test('a deleted object is reported by verify, and copied again by the next run',
 test('a second run is refused while the first one writes', async () => {
   const { backupArgs } = await backUpNewTopic('busy')
   await put('busy', 'second')
-  const { promise, resolve } = withResolvers<void>()
+  const { promise, resolve } = Promise.withResolvers<void>()
   const held = server.inject({ type: 'hold', until: promise }, { kind: 'put', key: '.log' })
   const first = run(backupArgs)
   await until(() => held.hitCount > 0, 'the upload of the first run')
@@ -229,7 +229,7 @@ test('a second run is refused while the first one writes', async () => {
 test('a restore continues when a concurrent run replaces the file that it is about to read', async () => {
   const { url, backupArgs } = await backUpNewTopic('moving')
   await put('moving', 'second')
-  const { promise, resolve } = withResolvers<void>()
+  const { promise, resolve } = Promise.withResolvers<void>()
   const held = server.inject({ type: 'hold', until: promise }, { kind: 'get', key: '.log', count: 1 })
   const restoring = restoredValues(url, 'moving', 'moving-copy')
   await until(() => held.hitCount > 0, 'the download of the restore')

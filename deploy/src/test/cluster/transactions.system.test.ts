@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { createConsumer, directorySource, planReplay, readSplit } from '@stratalog/consumer'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
-import { withResolvers } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
@@ -73,8 +72,8 @@ async function valuesInFiles(brokerId: number): Promise<Set<string>> {
 
 it('an operator finds and aborts the transaction that blocks consumers, and a replay of the data directory omits it', async () => {
   await producer.send({ topic: TOPIC, value: 'before' })
-  const written = withResolvers<void>()
-  const ended = withResolvers<void>()
+  const written = Promise.withResolvers<void>()
+  const ended = Promise.withResolvers<void>()
   const hanging = producer.transaction(
     async (tx) => {
       await writeMuch(tx, 'hanging')

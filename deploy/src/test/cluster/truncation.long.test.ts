@@ -16,7 +16,7 @@ import {
 } from '@stratalog/consumer'
 import { Fetch, OffsetForLeaderEpoch } from '@stratalog/kafka'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
-import { type TableGap, withResolvers } from '@stratalog/proto'
+import type { TableGap } from '@stratalog/proto'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { startCommand } from '../command-process.ts'
 import { readTableColumn } from '../table-column.ts'
@@ -151,7 +151,7 @@ scenario('a queue worker gets every new job, and a lost job cannot be acknowledg
   await using queue = createQueue<string>(world.client, topic)
   const handled: string[] = []
   const finish = async (count: number): Promise<void> => {
-    for (const target = handled.length + count; handled.length < target; ) {
+    for (const target = handled.length + count; handled.length < target;) {
       for (const job of await queue.take({ count: 1, waitMs: 20_000 })) {
         await job.done()
         handled.push(job.value)
@@ -287,7 +287,7 @@ scenario(
  * @returns a function that commits it.
  */
 async function beginTransaction(producer: Producer, topics: readonly string[], value: string) {
-  const mayCommit = withResolvers<void>()
+  const mayCommit = Promise.withResolvers<void>()
   const headers = { padding: Buffer.alloc(SMALL_BUFFER.bufferMemoryBytes * 0.6) }
   const work = async (tx: Transaction): Promise<void> => {
     for (const topic of topics) await tx.send({ topic, value, headers })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { createClient, jsonSerde, SILENT_LOGGER, STRING_SERDE } from '@stratalog/client'
 import { createKeyStore, createProducer } from '@stratalog/producer'
-import { collect, TemporaryDirectory, until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { runCommand } from '../run-command.ts'
 import { INDEXED } from './key-fixture.ts'
@@ -80,14 +80,14 @@ test('a history that another replica has compacted says so', async () => {
   await store.append('states', 'ann', [{ value: 1 }, { value: 2 }])
   await until(async () => {
     await store.append('states', 'filler', [{ value: 0 }])
-    return (await collect(store.history('states', 'ann', { onIncomplete: 'ignore' }))).length === 1
+    return (await Array.fromAsync(store.history('states', 'ann', { onIncomplete: 'ignore' }))).length === 1
   }, 'compaction')
   await site.run('topic', 'alter', 'states', '--set', 'cleanup.policy=delete', '--set', 'retention.ms=-1')
   using backup = new TemporaryDirectory()
   await site.run('backup', backup.path, '--topic', 'states')
   await site.run('topic', 'delete', 'states', '--yes')
   await site.run('restore', backup.path, '--topic', 'states')
-  await assert.rejects(collect(store.history('states', 'ann', { onIncomplete: 'fail' })), {
+  await assert.rejects(Array.fromAsync(store.history('states', 'ann', { onIncomplete: 'fail' })), {
     code: 'OFFSET_OUT_OF_RANGE',
   })
 })
@@ -95,9 +95,9 @@ test('a history that another replica has compacted says so', async () => {
 test('a history that retention has cut says so', async () => {
   await create('events')
   for (const value of [1000, -5]) await store.append('events', 'ann', [{ value }])
-  const [first, second] = await collect(store.history('events', 'ann', { onIncomplete: 'fail' }))
+  const [first, second] = await Array.fromAsync(store.history('events', 'ann', { onIncomplete: 'fail' }))
   await client.admin.deleteRecords({ topic: 'events', partition: 0, beforeOffset: second!.version })
-  const read = (options: object): Promise<unknown> => collect(store.history('events', 'ann', options))
+  const read = (options: object): Promise<unknown> => Array.fromAsync(store.history('events', 'ann', options))
   await assert.rejects(read({ fromVersion: first!.version }), { code: 'OFFSET_OUT_OF_RANGE' })
   codes.length = 0
   for (const options of [{ fromVersion: second!.version }, { onIncomplete: 'ignore' }, { onIncomplete: 'warn' }])

@@ -4,8 +4,7 @@ import { suite, test } from 'node:test'
 import { createClient, jsonSerde, type OffsetResult, SILENT_LOGGER, STRING_SERDE } from '@stratalog/client'
 import { createConsumer, type KeyWatch, watch } from '@stratalog/consumer'
 import { createProducer, type Transaction } from '@stratalog/producer'
-import { withResolvers } from '@stratalog/proto'
-import { collect, eventually, scaled, testRandom, until } from '@stratalog/test-support'
+import { eventually, scaled, testRandom, until } from '@stratalog/test-support'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { createPartitions } from '../kafka-partitions.ts'
 
@@ -115,7 +114,7 @@ suite('watch', { concurrency: true }, () => {
     await site.put('kept', 'a')
     const { offset } = await site.put('revoked', 'b')
     let isBlocked = false
-    const { promise: unblocked, resolve } = withResolvers<void>()
+    const { promise: unblocked, resolve } = Promise.withResolvers<void>()
     const load = async (fields: readonly { bytes: Buffer }[]) => {
       if (isBlocked) await unblocked
       return fields.map(
@@ -142,7 +141,7 @@ suite('watch', { concurrency: true }, () => {
       [{ offset: offset + 1 }, ['TOMBSTONES_MISSED']],
     ] as const) {
       await using consumer = createConsumer(site.reader)
-      await collect(await consumer.assign({ topics: ['t'], from, until: 'end' }))
+      await Array.fromAsync(await consumer.assign({ topics: ['t'], from, until: 'end' }))
       assert.deepEqual(site.codes, codes)
     }
   })

@@ -7,7 +7,7 @@ import { SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import { createClient } from '@stratalog/client'
 import { createConsumer, createQueue, type RunOptions } from '@stratalog/consumer'
 import { createKeyStore, createProducer, isSendTraced } from '@stratalog/producer'
-import { collect, completes, NEVER_MS, until } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { embed } from '../../exports/embed.ts'
 import { StratalogInstrumentation } from '../../exports/opentelemetry.ts'
 import { inSpan, TestSdk, traceparentOf } from './test-sdk.ts'
@@ -367,7 +367,7 @@ test('an update has spans for its read and its write', async () => {
   await client.admin.createTopic({ name: 'stock', configs: { 'key.index': 'true', 'cleanup.policy': 'compact' } })
   await using store = createKeyStore(client)
   await inSpan('order', () => store.update('stock', 'a', () => 'x'))
-  await inSpan('audit', () => collect(store.history('stock', 'a')))
+  await inSpan('audit', () => Array.fromAsync(store.history('stock', 'a')))
   const paths = await Promise.all(['get', 'send', 'history'].map((name) => sdk.paths(`${name} stock`)))
   assert.deepEqual(paths.flat(), ['order > get stock', 'order > send stock', 'audit > history stock'])
 })

@@ -1,6 +1,6 @@
 /** Compares the results of a real queue's read-only calls with the state of the test's in-memory model of the queue. */
 import assert from 'node:assert/strict'
-import { collect, eventually } from '@stratalog/test-support'
+import { eventually } from '@stratalog/test-support'
 import { DEADLINE_MS, GROUPS, type History } from './history.ts'
 
 /** Repeats a check until it does not throw. Throws its last error at the deadline. */
@@ -29,7 +29,7 @@ async function assertJobs(history: History, group: string): Promise<void> {
     return readyDay > model.day ? 'delayed' : 'ready'
   })
   const expected = entries.map(({ spec }, index) => `${spec.value} ${states[index]} ${spec.key} ${spec.putId}`)
-  const actual = (await collect(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
+  const actual = (await Array.fromAsync(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
   assert.deepEqual(actual.sort(), expected.sort(), `jobs of ${group}: ${actual}; expected ${expected}`)
   const { ready, taken, delayed, scheduled } = await queue.stats()
   assert.deepEqual(
@@ -45,13 +45,13 @@ async function assertJobs(history: History, group: string): Promise<void> {
 
 async function assertScheduledJobs(history: History): Promise<void> {
   const queue = history.queue()
-  const jobs = [...(await collect(queue.schedules())), ...(await collect(queue.delayedJobs()))]
+  const jobs = [...(await Array.fromAsync(queue.schedules())), ...(await Array.fromAsync(queue.delayedJobs()))]
   const expected = [...history.model.scheduled].map(([id, { spec }]) => `${id} ${spec.value}`)
   assert.deepEqual(jobs.map(({ id, value }) => `${id} ${value}`).sort(), expected.sort())
 }
 
 async function assertDeadLetters(history: History): Promise<void> {
-  const letters = await collect(history.queue().dead.jobs())
+  const letters = await Array.fromAsync(history.queue().dead.jobs())
   const actual = letters.map(({ value, group, error }) => {
     const isThrown = error.message.startsWith('failure of')
     if (isThrown) assert.match(error.stack ?? '', /at drawOutcome /)

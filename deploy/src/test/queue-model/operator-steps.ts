@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict'
 import { DEAD_SUFFIX } from '@stratalog/proto'
-import { collect } from '@stratalog/test-support'
 import { DAY_MS, GROUPS, type History } from './history.ts'
 import { QUEUE } from './model.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
@@ -37,7 +36,7 @@ export async function togglePause(history: History): Promise<void> {
 export async function redrive(history: History): Promise<void> {
   const { model } = history
   const { dead } = history.queue()
-  const all = await collect(dead.jobs())
+  const all = await Array.fromAsync(dead.jobs())
   const letters = all.length === 0 || history.chance(0.5) ? all : [history.pick(all)]
   history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
   assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
@@ -51,7 +50,7 @@ export async function redrive(history: History): Promise<void> {
 export async function removeJob(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   const queue = history.queue(group)
-  const jobs = (await collect(queue.jobs())).filter(({ state }) => state !== 'taken')
+  const jobs = (await Array.fromAsync(queue.jobs())).filter(({ state }) => state !== 'taken')
   // The model cannot distinguish the runs of a schedule.
   const unique = jobs.filter(
     ({ value }) => history.model.entriesOf(group).filter(({ spec }) => spec.value === value).length === 1,

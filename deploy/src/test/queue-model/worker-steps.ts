@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Job } from '@stratalog/consumer'
-import { withResolvers } from '@stratalog/proto'
 import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History } from './history.ts'
 import { type Entry, QUEUE } from './model.ts'
 import { withinDeadline } from './observations.ts'
@@ -54,7 +53,7 @@ export async function work(history: History, group: string = history.pick(GROUPS
   if (model.deliverable(group).length === 0) return
   const concurrency = history.pick([1, 1, 3])
   history.log.push(`${group} runs with concurrency ${concurrency}`)
-  const { promise: drained, resolve, reject } = withResolvers<void>()
+  const { promise: drained, resolve, reject } = Promise.withResolvers<void>()
   const deadline = setTimeout(() => reject(new Error(`${group} did not receive its jobs`)), DEADLINE_MS)
   const worker = history.newWorker(group)
   let runningCount = 0

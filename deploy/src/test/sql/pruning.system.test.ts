@@ -113,7 +113,7 @@ async function assertSameResults(queries: readonly string[], setup = ''): Promis
 
 test('pruning does not change the result of a random query', async () => {
   const setup = fc.constantFrom('', "set TimeZone = 'Asia/Kolkata';")
-  await fc.assert(fc.asyncProperty(fc.array(query, { minLength: 12, maxLength: 12 }), setup, assertSameResults), {
+  await fc.assert(fc.property(fc.array(query, { minLength: 12, maxLength: 12 }), setup, assertSameResults), {
     numRuns: 2,
     endOnFailure: true,
   })

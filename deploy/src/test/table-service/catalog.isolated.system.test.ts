@@ -5,7 +5,6 @@ import { after, before, test } from 'node:test'
 import { basicAuthHeader, requestHttp, startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { S3_TEST_ENV, type S3TestServer, startS3TestServer } from '@stratalog/bucket/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { withResolvers } from '@stratalog/proto'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { commitTable } from './table-fixture.ts'
 
@@ -164,7 +163,7 @@ test('a table in a bucket comes with its endpoint, and concurrent loads share re
   const region = { 's3.region': 'eu-west-1', 'client.region': 'eu-west-1' }
   assert.deepEqual(config, { 's3.endpoint': s3.endpoint, 's3.path-style-access': 'true', ...region })
   s3.requests.length = 0
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   s3.inject({ type: 'hold', until: gate.promise })
   const loads = Array.from({ length: 20 }, () => send(`GET ${TABLES}/remote`))
   await until(() => s3.requests.length > 0)

@@ -4,7 +4,6 @@ import { after, before, test } from 'node:test'
 import { requestHttp, startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
 import { type Client, createClient, type TableInfo } from '@stratalog/client'
-import { withResolvers } from '@stratalog/proto'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { commitTable } from './table-fixture.ts'
@@ -117,7 +116,7 @@ test('problems of tables are reported, but leave the cluster healthy', async () 
 test('a bucket that hangs does not block the list, and callers do not multiply its requests', async (t) => {
   const s3 = await startS3TestServer()
   t.after(() => s3.close())
-  const gate = withResolvers<void>()
+  const gate = Promise.withResolvers<void>()
   s3.inject({ type: 'hold', until: gate.promise })
   await client.admin.createTopic({ name: 'remote', configs: { 'table.location': s3.urlOf('remote') } })
   const lists = await Promise.all(Array.from({ length: 10 }, () => client.admin.tables.list()))

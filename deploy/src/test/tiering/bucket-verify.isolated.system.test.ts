@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { directAccess, isPage, type ObjectEntry, openStore, parseBucketUrl, walkObjects } from '@stratalog/bucket'
 import { FakeLeader, KEEP_ALL, MemoryStore, S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
-import { withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import type { VerifiedPartition } from '../../cli/bucket/verify-bucket.ts'
 import { replayed, run } from './offline-reads.ts'
@@ -87,7 +86,7 @@ test('a corrupt manifest is a problem, and so is a missing one unless the first 
 
 test('an object that a leader replaces during the audit is not reported', async (t) => {
   const { server, store, leader, objects, verify } = await fixture(t, 1)
-  const { promise, resolve } = withResolvers<void>()
+  const { promise, resolve } = Promise.withResolvers<void>()
   const held = server.inject({ type: 'hold', until: promise }, { kind: 'get', key: objects[0]!.key })
   const verifying = verify(0, '--deep')
   await until(() => held.hitCount === 1)

@@ -38,7 +38,7 @@ export async function fetch(
 /** Reads up to the last stable offset, and filters aborted records as Kafka's Java consumer does. */
 export async function readCommitted(kafka: KafkaWireClient, topic: string, from: number): Promise<number[]> {
   const offsets: number[] = []
-  for (let position = from; ; ) {
+  for (let position = from; ;) {
     // A large minimum makes one response collect several reads.
     const [found] = await fetch(kafka, { [topic]: position }, { maxWaitMs: 100, minBytes: 5e7 })
     if (found!.errorCode !== 0) throw new Error(kafkaErrorName(found!.errorCode))

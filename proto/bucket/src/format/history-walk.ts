@@ -47,7 +47,7 @@ export async function referencesKey(
   key: string,
   startOffset: number,
 ): Promise<boolean> {
-  for (let { entries } = history; ; ) {
+  for (let { entries } = history; ;) {
     const entry = entries.findLast((each) => each.startOffset <= startOffset)
     if (entry === undefined || entry.endOffset <= Math.max(startOffset, history.startOffset)) return false
     if (entry.key === key) return true

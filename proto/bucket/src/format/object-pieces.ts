@@ -36,7 +36,7 @@ export async function openVerifiedObject(
   })
   return (async function* () {
     let length = RANGE_BYTES_MAX
-    for (let start = 0; start < object.bytes; ) {
+    for (let start = 0; start < object.bytes;) {
       const range = whole?.subarray(start) ?? (await readRange(start, length))
       const pieces = piecesOf(range, url)
       yield* pieces

@@ -114,7 +114,7 @@ export function foldPages(
 ): { readonly history: HistoryDraft; readonly pages: readonly NewPage[] } {
   const entries = [...history.entries]
   const pages: NewPage[] = []
-  for (let level = 0; level <= (entries[0] === undefined ? -1 : levelOf(entries[0])); ) {
+  for (let level = 0; level <= (entries[0] === undefined ? -1 : levelOf(entries[0]));) {
     if (entries.filter((entry) => levelOf(entry) === level).length <= pageEntryCount) {
       level++
       continue

@@ -75,7 +75,7 @@ export async function buildObject(
   end: number,
 ): Promise<{ readonly built: BuiltObject | null; readonly nextOffset: number }> {
   const builder = new ObjectBuilder(limits)
-  for (let position = from; position < end; ) {
+  for (let position = from; position < end;) {
     const { chunks, nextOffset } = await log.read(position, end)
     if (chunks.some((chunk) => builder.add(chunk) < chunk.length)) {
       const built = await builder.finish(budget?.hash)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
 import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { type FaultFilter, type S3Fault, type S3TestServer, startS3TestServer } from '../testing/index.ts'
 import { parseBucketUrl, type S3Location } from './bucket-location.ts'
@@ -52,7 +51,7 @@ for (const [defect, fault, filter, check, message] of CASES) {
 
 test('a cancelled check returns even if the store no longer responds', async (t) => {
   const { server, store } = await start(t)
-  const injected = server.inject({ type: 'hold', until: withResolvers().promise }, { skipCount: 1 })
+  const injected = server.inject({ type: 'hold', until: Promise.withResolvers().promise }, { skipCount: 1 })
   const controller = new AbortController()
   const checking = checkStore(store, 'checks', controller)
   await until(() => injected.hitCount === 1)

@@ -100,7 +100,7 @@ export class DirectoryStore implements ObjectStore {
         const { range } = options
         if (range === undefined) return await file.readFile()
         const buffer = Buffer.allocUnsafe(range.length)
-        for (let filled = 0; filled < range.length; ) {
+        for (let filled = 0; filled < range.length;) {
           const { bytesRead } = await file.read(buffer, filled, range.length - filled, range.start + filled)
           if (bytesRead === 0) throw rangeExceedsObject(path, range)
           filled += bytesRead

@@ -1,7 +1,6 @@
 /** The S3 store under the faults of the test server: error mapping, deadlines and retries. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { withResolvers } from '@stratalog/proto'
 import { completes, NEVER_MS, testRandom, until } from '@stratalog/test-support'
 import { type S3Fault, type S3TestServer, startS3TestServer } from '../testing/index.ts'
 import { parseBucketUrl, type S3Location } from './bucket-location.ts'
@@ -173,7 +172,7 @@ test('an error response that arrives during an upload is reported', async (t) =>
 test('a request without progress times out, and closes its connection', async (t) => {
   const { server, store } = await start(t, STALL_TIMEOUT_MS)
   const timedOut = { ...UNAVAILABLE, message: /no progress for 100 ms/ }
-  const injected = server.inject({ type: 'hold', until: withResolvers().promise })
+  const injected = server.inject({ type: 'hold', until: Promise.withResolvers().promise })
   await Promise.all(KINDS.map((kind) => assert.rejects(completes(send(store, kind), kind), timedOut)))
   injected.remove()
   server.inject({ type: 'stalled-body' })
@@ -184,7 +183,10 @@ test('a request without progress times out, and closes its connection', async (t
 
 test('a signal cancels a request at any stage, and closes its connection', async (t) => {
   const { server, store } = await start(t)
-  const faults: readonly S3Fault[] = [{ type: 'hold', until: withResolvers().promise }, { type: 'stalled-body' }]
+  const faults: readonly S3Fault[] = [
+    { type: 'hold', until: Promise.withResolvers().promise },
+    { type: 'stalled-body' },
+  ]
   for (const fault of faults) {
     for (const kind of ['get', 'list'] as const) {
       const controller = new AbortController()
@@ -214,7 +216,7 @@ test('a stalled upload or download is retried', async (t) => {
 
 test('a PUT that has timed out stops sending, so reusing its buffer stores no wrong bytes', async (t) => {
   const { server, store } = await start(t, STALL_TIMEOUT_MS)
-  const resume = withResolvers<void>()
+  const resume = Promise.withResolvers<void>()
   const injected = server.inject({ type: 'stalled-body', until: resume.promise })
   const body = Buffer.from(LARGE_BODY)
   await assert.rejects(store.put('new', body), { ...UNAVAILABLE, message: /no progress/ })
@@ -227,7 +229,7 @@ test('a PUT that has timed out stops sending, so reusing its buffer stores no wr
 
 test('the server refuses a PUT whose buffer is overwritten while it is sent', async (t) => {
   const { server, store } = await start(t)
-  const resume = withResolvers<void>()
+  const resume = Promise.withResolvers<void>()
   const injected = server.inject({ type: 'stalled-body', until: resume.promise })
   const body = Buffer.from(LARGE_BODY)
   const putting = store.put('new', body)

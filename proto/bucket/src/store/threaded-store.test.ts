@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { after, test } from 'node:test'
 import { promisify } from 'node:util'
-import { withResolvers } from '@stratalog/proto'
 import { completes, NEVER_MS, testRandom, until } from '@stratalog/test-support'
 import { startS3TestServer } from '../testing/index.ts'
 import { parseBucketUrl } from './bucket-location.ts'
@@ -11,7 +10,7 @@ import type { AttemptReport } from './retrying-store.ts'
 import { openThreadedStore } from './threaded-store.ts'
 
 const BODY = testRandom('threaded-store').bytes(512 * 1024)
-const NO_RESPONSE = { type: 'hold', until: withResolvers().promise } as const
+const NO_RESPONSE = { type: 'hold', until: Promise.withResolvers().promise } as const
 
 const server = await startS3TestServer()
 const reports: AttemptReport[] = []

@@ -1,7 +1,7 @@
 /** Credentials on a connection without TLS. The sockets report the address of another host. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer } from 'node:http2'
+import { createServer, type ServerHttp2Stream } from 'node:http2'
 import { type AddressInfo, Socket } from 'node:net'
 import { test } from 'node:test'
 import { createClient } from '../client.ts'
@@ -9,7 +9,7 @@ import { accessFromEnvironment } from '../environment.ts'
 
 test('credentials go to another host without TLS only if the user has turned TLS off', async (t) => {
   const received: unknown[] = []
-  await using server = createServer().on('stream', (stream, headers) => {
+  await using server = createServer().on('stream', (stream: ServerHttp2Stream, headers) => {
     received.push(headers.authorization)
     stream.on('error', () => {})
     stream.respond({ ':status': 200, 'content-type': 'application/grpc', 'grpc-status': '16' }, { endStream: true })

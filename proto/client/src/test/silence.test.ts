@@ -12,7 +12,7 @@ const PINGS = 4
 /** Resolves when the given number of pieces has arrived over an otherwise idle connection. */
 async function idleFor(line: SlowLink, count: number): Promise<void> {
   const deadlineMs = performance.now() + 30_000
-  for (let seen = line.carriedBytes.down, pieces = 0; pieces < count; ) {
+  for (let seen = line.carriedBytes.down, pieces = 0; pieces < count;) {
     assert.ok(performance.now() < deadlineMs, 'timed out waiting for data on the connection')
     await new Promise((resolve) => setTimeout(resolve, 50))
     if (line.carriedBytes.down > seen) pieces++

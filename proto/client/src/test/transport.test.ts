@@ -14,7 +14,6 @@ import {
   STATUS_DETAILS_KEY,
   StratalogError,
   type stratalog,
-  withResolvers,
 } from '@stratalog/proto'
 import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createClient } from '../client.ts'
@@ -75,7 +74,7 @@ test('a call that is reset because of overload fails with a retriable error, not
   await once(server, 'listening')
   const address = { brokerId: 1, host: '127.0.0.1', port: (server.address() as AddressInfo).port }
   await using client = createClient({ bootstrap: `${address.host}:${address.port}` })
-  const { promise: ended, resolve: onEnd } = withResolvers<StratalogError | null>()
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<StratalogError | null>()
   client.openStream(produceStream, address, 'produce', { onMessage: () => {}, onEnd })
   const error = await ended
   assert.deepEqual([error?.code, error?.retriable], ['NETWORK_EXCEPTION', true])
@@ -131,7 +130,7 @@ test('a stream carries gathered messages larger than any window, bounded in byte
   const server = await startWireServer([{ method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   const received: number[] = []
-  const done = withResolvers<StratalogError | null>()
+  const done = Promise.withResolvers<StratalogError | null>()
   const stream = client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
     onMessage: (message) => received.push(...message.acks.map((ack) => ack.correlationId)),
     onEnd: done.resolve,
@@ -170,8 +169,8 @@ test('each frame is reported once and can be freed when the broker has responded
     onEnd: () => {},
   })
   for (const bytes of [100_000, 300_000, 10]) {
-    const written = withResolvers<void>()
-    const response = withResolvers<void>()
+    const written = Promise.withResolvers<void>()
+    const response = Promise.withResolvers<void>()
     answered = response.resolve
     const recordBatch = Buffer.alloc(bytes)
     const listeners = { onWritten: written.resolve, onFramed: (frame: Uint8Array) => void frames.push(frame) }
@@ -193,8 +192,8 @@ test('a broken stream reports its end once, and the same client reconnects when 
   await using client = createClient({ bootstrap: server.bootstrap })
   assert.equal((await client.call(describeCluster, {})).clusterId, 'one')
   const ends: (StratalogError | null)[] = []
-  const opened = withResolvers<void>()
-  const ended = withResolvers<void>()
+  const opened = Promise.withResolvers<void>()
+  const ended = Promise.withResolvers<void>()
   client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
     onMessage: () => {},
     onOpen: opened.resolve,

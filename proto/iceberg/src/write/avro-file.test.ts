@@ -24,9 +24,9 @@ function assertCorrupt(bytes: Buffer, message: RegExp): void {
   assert.throws(() => decodeAvroFile(bytes, 'file'), { code: 'OBJECT_CORRUPT', message })
 }
 
-test('64-bit integers are exact, and are numbers up to 2^53', () => {
+test('64-bit integers are exact, and are numbers up to 2^53', async () => {
   const edges = [0n, 2n ** 48n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n].flatMap((value) => [value, -value - 1n])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })), (values) => {
       const a = [...edges, ...values].map((value) => (Number.isSafeInteger(Number(value)) ? Number(value) : value))
       assert.deepEqual(decodeAvroFile(encodeAvroFile(LONGS, {}, [{ a }]), 'file'), [{ a }])

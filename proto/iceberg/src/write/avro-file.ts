@@ -1,9 +1,8 @@
 /** Reads and writes Avro container files. The header keeps the schema as given, because Iceberg's field ids are in it. */
 import { createHash } from 'node:crypto'
-import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { deflateRawSync, inflateRawSync, zstdDecompressSync } from 'node:zlib'
 import { objectCorrupt } from '@stratalog/bucket'
 import { messageOf } from '@stratalog/proto'
-import { nodeZstd } from '@stratalog/proto/records'
 import avsc from 'avsc'
 import { AvroInput, decoderOf, type Long } from './avro-decoder.ts'
 
@@ -16,7 +15,7 @@ const BLOCK_LIMIT = { maxOutputLength: 256 * 1024 * 1024 }
 const DECOMPRESSORS: Readonly<Record<string, (data: Buffer) => Buffer>> = {
   null: (data) => data,
   deflate: (data) => inflateRawSync(data, BLOCK_LIMIT),
-  zstandard: (data) => nodeZstd().zstdDecompressSync(data, BLOCK_LIMIT),
+  zstandard: (data) => zstdDecompressSync(data, BLOCK_LIMIT),
 }
 
 const EXACT_LONG = avsc.types.LongType.__with({

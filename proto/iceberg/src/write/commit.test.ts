@@ -8,7 +8,7 @@ import { InterceptedStore, VERSION_FILE } from '../testing/intercepted-store.ts'
 import { TableInspector } from '../testing/table-inspector.ts'
 import { TestTable } from '../testing/test-table.ts'
 import { encodeAvroFile } from './avro-file.ts'
-import { checkWritable, headOf, repairHint } from './commit.ts'
+import { headOf, repairHint } from './commit.ts'
 import { manifestSchema } from './manifest-schemas.ts'
 import { expireIfDue, sweep } from './sweep.ts'
 
@@ -104,15 +104,6 @@ test('a table that another engine has made unwritable gets no commit and loses n
     await assert.rejects(table.append([2]), expected)
     await assert.rejects(sweep(table.context, await table.head()), expected)
   }
-})
-
-test('snapshot ids that the runtime has rounded are never written back', async () => {
-  const table = await TestTable.create()
-  await table.append([1])
-  await new ForeignEngine(table.context).rewriteManifests()
-  const head = await table.head()
-  const rounded = { ...head, metadata: JSON.parse(head.text) }
-  assert.throws(() => checkWritable(table.context, rounded), { code: 'TABLE_MISMATCH', hint: /Node 22/ })
 })
 
 test('a sweep deletes nothing if a manifest or a manifest list has lost entries or has other records', async () => {

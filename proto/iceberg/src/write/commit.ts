@@ -78,9 +78,6 @@ export function checkWritable({ url }: TableContext, { key, metadata }: TableHea
   if (!Array.isArray(specs) || specs.length === 0 || !specs.every((spec) => Array.isArray(spec?.fields))) {
     throw tableMismatch(url, 'has no valid partition spec')
   }
-  if (metadata.snapshots.some(({ 'snapshot-id': id }) => typeof id === 'number' && !Number.isSafeInteger(id))) {
-    throw tableMismatch(url, 'has 64-bit snapshot ids, which this Node version rounds', 'Use Node 22 or later.')
-  }
   if ((metadata['current-snapshot-id'] ?? -1) !== -1 && currentSnapshot(metadata) === null) {
     throw objectCorrupt(`${url}/${key}`, 'its current snapshot is missing')
   }

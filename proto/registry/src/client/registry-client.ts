@@ -233,7 +233,7 @@ export class SchemaRegistryClient implements SchemaResolver {
   /** Reads all pages. No registry marks a list as incomplete, and some ignore `offset`. */
   async #list<Item>(segments: readonly (string | number)[], options: RegistryOptions<'deleted'>): Promise<Item[]> {
     const items = new Map<string, Item>()
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       // Apicurio filters a page after it has cut it, so only a limit reaches past other kinds of artifacts.
       const parameter = offset === 0 ? undefined : `offset=${offset}&limit=1000000`
       const request = this.#call<Item[]>('GET', segments, options, ['deleted'], undefined, parameter)

@@ -17,9 +17,9 @@ test('a prefix is a magic byte, the id or GUID, and zigzag message indexes', () 
   assert.deepEqual(schemaPrefix(GUID, [1]), hex(`01 ${GUID.replaceAll('-', '')} 02 02`))
 })
 
-test('every id and path of message indexes is read back', () => {
+test('every id and path of message indexes is read back', async () => {
   const indexes = fc.array(fc.nat(100_000), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 2 ** 31 - 1 }), indexes, (id, messageIndexes) => {
       const bytes = Buffer.concat([schemaPrefix(id, messageIndexes), PAYLOAD])
       assert.equal(schemaKeyOf(bytes, [], 'value'), id)

@@ -36,7 +36,7 @@ test('a catch-up ends with the state of the leader, or fails and changes nothing
   const change = fc.tuple(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 0, max: 2 }))
   const step = fc.oneof({ weight: 6, arbitrary: fc.array(change) }, fc.constantFrom('elect', 'fail'))
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { size: 'medium' }), async (steps) => {
+    fc.property(fc.array(step, { size: 'medium' }), async (steps) => {
       const leader = new Leader()
       const copy = new RegistryCopy()
       const pending = [...steps]

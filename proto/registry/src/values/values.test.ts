@@ -12,7 +12,7 @@ import { toNative } from './to-native.ts'
 const LONG = fc.tuple(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.bigInt(0n, 63n)).map(([long, shift]) => long >> shift)
 const NANOS: DataType = { kind: 'timestamp', digits: 9, isLocal: false }
 
-test('fromInput reverses toJsonText and toNative', () => {
+test('fromInput reverses toJsonText and toNative', async () => {
   const cases: [DataType, fc.Arbitrary<unknown>][] = [
     [{ kind: 'int64' }, LONG],
     [{ kind: 'float' }, fc.float()],
@@ -28,7 +28,7 @@ test('fromInput reverses toJsonText and toNative', () => {
   ]
   for (const [element, values] of cases) {
     const type: DataType = { kind: 'struct', fields: [{ name: '__proto__', type: { kind: 'list', element } }] }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.option(values)), (list) => {
         const value = { ['__proto__']: list }
         assert.deepEqual(fromInput(type, parseVerbatim(toJsonText(type, value))), value)
@@ -39,8 +39,8 @@ test('fromInput reverses toJsonText and toNative', () => {
   }
 })
 
-test("integers survive conversion to two's complement", () => {
-  fc.assert(fc.property(LONG, fc.nat(16), (long, size) => integerOfBytes(bytesOfInteger(long, size)) === long))
+test("integers survive conversion to two's complement", async () => {
+  await fc.assert(fc.property(LONG, fc.nat(16), (long, size) => integerOfBytes(bytesOfInteger(long, size)) === long))
 })
 
 test('fromInput applies time zones, and rejects input that does not fit', () => {

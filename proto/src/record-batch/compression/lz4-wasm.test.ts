@@ -61,10 +61,10 @@ function byJavaScript(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer 
   }
 }
 
-test('it accepts the blocks that JavaScript accepts, with the same output, up to the last byte of the limit', () => {
+test('it accepts the blocks that JavaScript accepts, with the same output, up to the last byte of the limit', async () => {
   const blocks = fc.array(fc.tuple(block, fc.boolean()), { minLength: 1, maxLength: 3 })
   const counts = { accepted: 0, refused: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, fc.boolean(), fc.constantFrom(100, 65_536), (parts, linked, sizeMax) => {
       const input = Buffer.concat(parts.map(([bytes]) => bytes))
       const frame = frameOf(parts, linked, sizeMax)

@@ -8,10 +8,21 @@
  * cost more than the work.
  */
 import { promisify } from 'node:util'
-import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
+import {
+  constants,
+  gunzip,
+  gunzipSync,
+  gzip,
+  gzipSync,
+  type ZlibOptions,
+  type ZstdOptions,
+  zstdCompress,
+  zstdCompressSync,
+  zstdDecompress,
+  zstdDecompressSync,
+} from 'node:zlib'
 import { memoize } from '../native-module.ts'
 import { type BlockCodec, SYNC_BYTES_MAX, toCorruptMessageError } from './block-codec.ts'
-import { nodeZstd } from './zstd.ts'
 
 /** Deno lacks `constants.ZSTD_CLEVEL_DEFAULT`. */
 const ZSTD_DEFAULT_LEVEL = 3
@@ -50,12 +61,8 @@ export const gzipCodec: BlockCodec = zlibCodec({
   }),
 })
 
-/**
- * Returns the zstd codec. Levels 1..22, default 3; negative levels are faster still.
- * Errors: UNSUPPORTED_COMPRESSION_TYPE if this version of Node lacks zstd.
- */
+/** Returns the zstd codec. Levels 1..22, default 3; negative levels are faster still. */
 export const zstdCodec: () => BlockCodec = memoize(() => {
-  const { zstdCompress, zstdCompressSync, zstdDecompress, zstdDecompressSync } = nodeZstd()
   return zlibCodec({
     name: 'zstd',
     compressSync: zstdCompressSync,

@@ -46,7 +46,7 @@ export async function runLostHistories(
   const trace: string[] = []
   try {
     await writes.exchange(clients, 3)
-    for (const remaining = [...names]; remaining.length > 0; ) {
+    for (const remaining = [...names]; remaining.length > 0;) {
       const name = remaining.splice(draw(remaining.length), 1)[0]!
       trace.push(name)
       const surviving = writes.acknowledged.filter(({ topic }) => name !== 're-creation' || topic === TOPICS.jobs)
@@ -113,7 +113,7 @@ class Writes {
 
   async #write({ name, topic, write }: RunningClient, count: number): Promise<Write[]> {
     const written: Write[] = []
-    for (let failedCount = 0; written.length < count; ) {
+    for (let failedCount = 0; written.length < count;) {
       const value = `${name}-${this.#count++}`
       if (await completes(write(value), `the write of ${value} ends`)) written.push({ topic, value })
       else assert.ok(++failedCount < FAILED_WRITES_MAX, `the writes of ${name} keep failing`)

@@ -40,7 +40,7 @@ try {
   console.error(error)
   process.exitCode = 1
 } finally {
-  if (process.connected) process.disconnect()
+  if (process.connected) process.disconnect?.()
 }
 
 function send(message: BrokerMessage): void {

@@ -27,7 +27,7 @@ export class LinkPump {
     this.#from = from
     this.#to = to
     this.#rule = rule
-    from.on('data', (bytes) => this.enqueue(bytes))
+    from.on('data', (bytes: Buffer) => this.enqueue(bytes))
     from.on('end', () => this.#end())
     from.on('close', () => this.#end())
     from.on('error', () => this.#end())

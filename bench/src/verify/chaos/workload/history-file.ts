@@ -46,7 +46,7 @@ export class HistoryFile<Event extends Timed = HistoryEvent> {
   flush(): void {
     const bytes = Buffer.from(this.#buffer)
     this.#buffer = ''
-    for (let written = 0; written < bytes.length; ) written += writeSync(this.#descriptor, bytes, written)
+    for (let written = 0; written < bytes.length;) written += writeSync(this.#descriptor, bytes, written)
   }
 
   close(): void {

@@ -10,7 +10,7 @@ import type { HistoryEvent } from '../history-event.ts'
 export type Random = () => number
 
 /** Uniformly distributed over [0, 1), unlike fast-check's own floats, which are mostly close to 0. */
-export const UNIFORM_NUMBERS: fc.Arbitrary<fc.Stream<number>> = fc.infiniteStream(
+export const UNIFORM_NUMBERS: fc.Arbitrary<IteratorObject<number, undefined>> = fc.iterator(
   fc.nat(9999).map((number) => number / 10_000),
 )
 

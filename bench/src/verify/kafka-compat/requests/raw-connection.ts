@@ -16,7 +16,7 @@ export class RawConnection implements Disposable {
     this.#socket = socket
     socket.on('error', () => {})
     socket.on('close', () => this.#onActivity())
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk])
       this.#onActivity()
     })

@@ -52,7 +52,7 @@ async function writeTables(lake: Lake, datasets: readonly Dataset[]): Promise<Wr
     }
   }
   const tables = written.map(({ table }) => table)
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = true
     for (const { steps } of written) if (!(await steps.next()).done) isDone = false
     await runWriter(lake, tables)

@@ -101,12 +101,12 @@ for (const [name, assign] of [
   ['uniform', assignUniform],
   ['range', assignRange],
 ] as [string, Assignor][]) {
-  test(`property, ${name}: every partition has exactly one owner among its subscribers`, () => {
-    fc.assert(fc.property(fc.oneof(equalGroup, mixedGroup), (members) => checkCoverage(members, assign(members))))
+  test(`property, ${name}: every partition has exactly one owner among its subscribers`, async () => {
+    await fc.assert(fc.property(fc.oneof(equalGroup, mixedGroup), (members) => checkCoverage(members, assign(members))))
   })
 
-  test(`property, ${name}: the assignment is stable when nothing changes`, () => {
-    fc.assert(
+  test(`property, ${name}: the assignment is stable when nothing changes`, async () => {
+    await fc.assert(
       fc.property(fc.oneof(equalGroup, mixedGroup), (members) => {
         const targets = assign(members)
         const again = assign(withPrevious(members, targets))
@@ -116,12 +116,12 @@ for (const [name, assign] of [
   })
 }
 
-test('property, uniform: with equal subscriptions, counts differ by one at most', () => {
-  fc.assert(fc.property(equalGroup, (members) => assert.ok(spread(loads(assignUniform(members))) <= 1)))
+test('property, uniform: with equal subscriptions, counts differ by one at most', async () => {
+  await fc.assert(fc.property(equalGroup, (members) => assert.ok(spread(loads(assignUniform(members))) <= 1)))
 })
 
-test('property, uniform: with mixed subscriptions, no single move makes it more even', () => {
-  fc.assert(
+test('property, uniform: with mixed subscriptions, no single move makes it more even', async () => {
+  await fc.assert(
     fc.property(mixedGroup, (members) => {
       const targets = assignUniform(members)
       const counts = loads(targets)
@@ -137,8 +137,8 @@ test('property, uniform: with mixed subscriptions, no single move makes it more 
   )
 })
 
-test('property, uniform: a join or leave moves no more partitions than balance requires', () => {
-  fc.assert(
+test('property, uniform: a join or leave moves no more partitions than balance requires', async () => {
+  await fc.assert(
     fc.property(equalGroup, rack, fc.nat(), (members, where, pick) => {
       const settled = withPrevious(members, assignUniform(members))
       const total = settled.reduce((sum, { previous }) => sum + partitionCount(previous), 0)
@@ -175,9 +175,9 @@ test('property, uniform: a join or leave moves no more partitions than balance r
   )
 })
 
-test('property, uniform: a previous assignment is kept as far as balance allows', () => {
+test('property, uniform: a previous assignment is kept as far as balance allows', async () => {
   const group = fc.record({ counts: fc.array(fc.nat(20), { minLength: 1, maxLength: 8 }), free: fc.nat(10) })
-  fc.assert(
+  await fc.assert(
     fc.property(group, ({ counts, free }) => {
       const total = counts.reduce((sum, count) => sum + count, free)
       const topics = [topic('t', 1, total)]
@@ -205,8 +205,8 @@ test('property, uniform: a previous assignment is kept as far as balance allows'
   )
 })
 
-test('property, uniform: where each rack has its share, every partition is read in its rack', () => {
-  fc.assert(
+test('property, uniform: where each rack has its share, every partition is read in its rack', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 10 }), (perRack, share) => {
       const count = 3 * perRack * share
       const racks = Array.from({ length: count }, (_, p) => [RACKS[p % 3]!])
@@ -227,8 +227,8 @@ test('uniform: partitions of other racks are released first', () => {
   assert.deepEqual([...second!.values()], [[1, 3]])
 })
 
-test('property, range: members with equal subscriptions get the same partition numbers of topics of the same size', () => {
-  fc.assert(
+test('property, range: members with equal subscriptions get the same partition numbers of topics of the same size', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 0, max: 20 }), (memberCount, count) => {
       const topics = [topic('a', 1, count), topic('b', 2, count)]
       const targets = assignRange(Array.from({ length: memberCount }, (_, i) => member(i, topics, null)))

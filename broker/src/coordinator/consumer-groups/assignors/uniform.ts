@@ -196,7 +196,7 @@ function drop(plan: PartitionPlan, surplus: Int32Array, predicate: (position: nu
  */
 function balanceMixed(plan: PartitionPlan): void {
   assignUnowned(plan)
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false
     for (const topicIndex of plan.topics.keys()) if (balanceTopic(plan, topicIndex)) hasMoved = true
   }

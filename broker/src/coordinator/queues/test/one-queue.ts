@@ -110,7 +110,7 @@ export class OneQueue {
 
   /** Runs all pending work. */
   run(): void {
-    for (let isIdle = false; !isIdle; ) {
+    for (let isIdle = false; !isIdle;) {
       const { dead, needingContent } = this.dispatch.run(this.nowMs)
       this.dead.push(...dead)
       for (const position of needingContent)

@@ -8,7 +8,6 @@ import {
   Metadata,
   NO_UUID,
 } from '@stratalog/kafka'
-import { withResolvers } from '@stratalog/proto'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
@@ -82,7 +81,7 @@ test('a topic is created at its first use when client and broker allow it, and t
 test('a response waits two seconds for a new topic while creation continues; a shutdown meanwhile is safe', async () => {
   const clock = new ManualClock()
   const fileSystem = new FakeFileSystem()
-  const { promise, resolve: release } = withResolvers<void>()
+  const { promise, resolve: release } = Promise.withResolvers<void>()
   const makeDirectory = fileSystem.makeDirectory.bind(fileSystem)
   fileSystem.makeDirectory = async (path) => {
     if (path.includes('/slow-')) await promise

@@ -61,8 +61,7 @@ const MATCH_DEFAULT = 1
 const MATCH_ANY = 2
 
 type Alteration =
-  | AlterUserScramCredentialsRequest['deletions'][number]
-  | AlterUserScramCredentialsRequest['upsertions'][number]
+  AlterUserScramCredentialsRequest['deletions'][number] | AlterUserScramCredentialsRequest['upsertions'][number]
 
 /** Kafka's code for a filter field that matches any value. */
 const ANY = 1

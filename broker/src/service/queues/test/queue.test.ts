@@ -1,7 +1,7 @@
 /** Tests a queue's responses and stored state while the group log is slow or the dead-letter topic is full. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { readBatchHeader } from '@stratalog/proto/records'
 import { ManualClock, settled, turn } from '@stratalog/test-support/manual-clock'
 import type { Worker } from '../../../coordinator/queues/waiting-workers.ts'
@@ -92,7 +92,7 @@ test('a repeated `done` is acknowledged only when the original is stored', async
 })
 
 test('a batch that a long poll returns only in part is delivered whole', async () => {
-  const written = withResolvers<void>()
+  const written = Promise.withResolvers<void>()
   let endOffset = 0
   const { queue, worker } = await openQueue({
     read: async (request, signal) => {

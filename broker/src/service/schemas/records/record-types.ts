@@ -27,8 +27,7 @@ export interface TopicCaller {
 }
 
 export type SchemaSelector =
-  | { readonly key: SchemaKey }
-  | { readonly subject: string; readonly version: VersionSelector }
+  { readonly key: SchemaKey } | { readonly subject: string; readonly version: VersionSelector }
 
 export interface ValueToEncode {
   /** Valid JSON. */

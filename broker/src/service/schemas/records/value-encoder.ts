@@ -55,7 +55,7 @@ export class ValueEncoder {
   async #nextTask(values: readonly ValueToEncode[], start: number): Promise<Item[]> {
     const items: Item[] = []
     const schemas = new Set<SelectedSchema>()
-    for (let chars = 0; start + items.length < values.length && chars < TASK_CHARS_MAX; ) {
+    for (let chars = 0; start + items.length < values.length && chars < TASK_CHARS_MAX;) {
       const value = values[start + items.length]!
       const name = JSON.stringify(value.schema)
       const known = this.#selections.get(name)

@@ -1,6 +1,6 @@
 /** Sequences of events that the journal's simulation reaches rarely or cannot observe, by the behaviour they show. */
 import assert from 'node:assert/strict'
-import { toOffset, withResolvers } from '@stratalog/proto'
+import { toOffset } from '@stratalog/proto'
 import { turn } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { PartitionLog } from '../../../log/partition-log.ts'
@@ -254,7 +254,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     const { disk } = host
     await write(log, 'first'.padEnd(300))
     const writeFileAtomic = disk.writeFileAtomic.bind(disk)
-    const written = withResolvers<[string[], FakeFileSystem]>()
+    const written = Promise.withResolvers<[string[], FakeFileSystem]>()
     disk.writeFileAtomic = async (path, bytes) => {
       disk.writeFileAtomic = writeFileAtomic
       const syncs = syncsOf(disk)
@@ -366,7 +366,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     for (let blocks = 0; blocks < 8 * 8; blocks++) {
       const [{ disk, flusher }, a, b] = await startBusy()
       for (let count = blocks % 8; count > 0; count--) await write(a, 'moves the head').then(turn)
-      const held = withResolvers<void>()
+      const held = Promise.withResolvers<void>()
       for (const _ of [1, 2]) void flusher.run(() => held.promise)
       for (let count = blocks >> 3; count > 0; count--) await Promise.race([write(a, 'fills the ring'), turn()])
       held.resolve()

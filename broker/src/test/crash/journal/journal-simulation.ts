@@ -60,7 +60,7 @@ class JournalSimulation {
   async run(): Promise<JournalCoverage> {
     const first = new FakeFileSystem()
     await first.makeDirectory(TOPICS_DIRECTORY)
-    for (let disk: FakeFileSystem | null = first.crash({ keep: 'all' }); disk !== null; )
+    for (let disk: FakeFileSystem | null = first.crash({ keep: 'all' }); disk !== null;)
       disk = await this.#runHost(disk)
     return this.#coverage
   }

@@ -53,7 +53,7 @@ export class KeyRequests {
     const record = this.history.begin()
     const records: LogRecord[] = []
     let failureCount = 0
-    for (let next: number | null = fromVersion; next !== null; ) {
+    for (let next: number | null = fromVersion; next !== null;) {
       const page: { fromVersion: number; countMax: number } = { fromVersion: next, countMax }
       const response = await this.#link.sendToLeader(this.#partition, { kind: 'history', ...this.#target, ...page })
       if (isSuccess(response)) {

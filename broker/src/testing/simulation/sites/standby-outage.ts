@@ -22,7 +22,7 @@ export async function runStandbyOutage(cluster: SimCluster, clients: Clients, si
   if (kind === 'paused') for (const { process } of standbys) process?.pause()
   else sites.setLink(kind === 'cut' ? { isCut: true } : { delayMs: 600, bytesPerSecond: 200 })
   clients.avoidedSite = sites.standbySite
-  for (const endMs = world.now + WRITING_MS; world.now < endMs && world.violation === null; ) {
+  for (const endMs = world.now + WRITING_MS; world.now < endMs && world.violation === null;) {
     const sentAtMs = world.now
     clients.produceToAllPartitions()
     await world.run(() => world.now >= sentAtMs + (clients.pendingCount > 0 ? ACKNOWLEDGEMENT_MS_MAX : WRITE_EVERY_MS))

@@ -46,7 +46,7 @@ export class HistoryConsumer {
       await this.#pause(this.#random.between(1, PASS_PAUSE_MS_MAX))
       const fromMs = this.#clients.world.now
       this.#isPassAbandoned = false
-      for (let position = 0; !this.#isPassAbandoned && !this.#clients.isDeleted(this.partition); ) {
+      for (let position = 0; !this.#isPassAbandoned && !this.#clients.isDeleted(this.partition);) {
         const step = await this.#request(position)
         if (step === 'end') break
         if (step === 'failed') await this.#pause(this.#random.between(50, 500))

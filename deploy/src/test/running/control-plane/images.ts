@@ -31,7 +31,7 @@ export function hasImage(name: string): boolean {
   return buildah('images', '--noheading', '--format', '{{.Name}}:{{.Tag}}').split('\n').includes(`localhost/${name}`)
 }
 
-/** Stands in for `node:24-bookworm-slim`: a minimal Debian with this Node and npm. */
+/** Stands in for `node:26-bookworm-slim`: a minimal Debian with this Node and npm. */
 function buildBase(): void {
   const root = join(CACHE, 'base')
   rmSync(root, { recursive: true, force: true })

@@ -48,8 +48,8 @@ const WIDE_VALUE = fc
   .tuple(...COLUMNS.map(([, values]) => values))
   .map((values) => Object.fromEntries(values.map((value, index) => [`c${index}`, value])))
 
-test('values survive encoding, and conversion to native values', () => {
-  fc.assert(
+test('values survive encoding, and conversion to native values', async () => {
+  await fc.assert(
     fc.property(WIDE_VALUE, (value) => {
       assert.deepEqual(WIDE.decode(WIDE.encode(value)), value)
       assert.deepEqual(fromInput(WIDE.type, toNative(WIDE.type, value)), value)
@@ -57,8 +57,8 @@ test('values survive encoding, and conversion to native values', () => {
   )
 })
 
-test('a corrupt payload decodes to a valid value, or throws a ValueError', () => {
-  fc.assert(
+test('a corrupt payload decodes to a valid value, or throws a ValueError', async () => {
+  await fc.assert(
     fc.property(WIDE_VALUE, fc.nat(), bytes(), (value, position, garbage) => {
       const payload = WIDE.encode(value)
       garbage.copy(payload, position % payload.length)

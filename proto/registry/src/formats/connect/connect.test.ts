@@ -116,11 +116,11 @@ test('a schema yields the same type until it is evicted', () => {
   assert.notEqual(typeOf(0), first)
 })
 
-test('garbage is decoded to valid JSON, ignored, or rejected with a ValueError', () => {
+test('garbage is decoded to valid JSON, ignored, or rejected with a ValueError', async () => {
   const envelopes = new ConnectEnvelopes()
   const schemas = fc.oneof(fc.constantFrom(...CASES.map(([schema]) => schema)), fc.jsonValue())
   const payloads = fc.oneof(fc.constantFrom(...CASES.map(([, payload]) => payload)), fc.json())
-  fc.assert(
+  await fc.assert(
     fc.property(schemas, payloads, fc.nat(400), fc.nat(255), (schema, payload, offset, byte) => {
       const bytes = envelope(schema, payload)
       bytes[offset] = byte

@@ -1,5 +1,5 @@
 /** Reads the logical types of Kafka Connect and Debezium from the JSON values of its converters. */
-import { isJsonObject, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
 import { connectType, type LogicalType } from '../../values/connect-types.ts'
 import { type DataValue, UnderlyingValue } from '../../values/data-type.ts'
 import { parseDecimal } from '../../values/decimal-text.ts'
@@ -15,8 +15,6 @@ import {
   type SchemaJson,
 } from './primitive-types.ts'
 
-/** A double preserves the decimals that have at most this many digits. */
-const DOUBLE_DIGIT_COUNT = 15
 const JSON_TEXT: ScalarReader = { type: { kind: 'json' }, read: readJson }
 
 /** Returns undefined if the schema is to be read as its base type. A known name on another base type has no effect. */
@@ -40,11 +38,9 @@ export function logicalReader(logical: LogicalType): ScalarReader {
   return { type, read: (input) => fromBase(read(input) as never) }
 }
 
-/** Reads what `decimal.format=NUMERIC` writes. Before Node 22, parsing has rounded a long number. */
+/** Reads what `decimal.format=NUMERIC` writes. */
 function readNumericDecimal({ type }: LogicalType, input: unknown): DataValue {
-  const isRounded = !SUPPORTS_RAW_JSON && String(input).replace(/^[-0.]+|\.|e.*/g, '').length > DOUBLE_DIGIT_COUNT
-  if (isRounded || (typeof input !== 'number' && rawNumberText(input) === null))
-    throw mismatch('an exact decimal', input)
+  if (typeof input !== 'number' && rawNumberText(input) === null) throw mismatch('an exact decimal', input)
   const text = fromInput({ kind: 'number' }, input) as string
   if (type.kind !== 'decimal') return text
   const unscaled = parseDecimal(text, type.scale)

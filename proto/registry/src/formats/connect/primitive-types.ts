@@ -41,7 +41,6 @@ export function readString(input: unknown): string {
   return input
 }
 
-/** Before Node 22, integers above 2^53 are rejected, because parsing has rounded them. */
 function readInt64(input: unknown): bigint {
   const integer = integerOf(input)
   if (integer === null) throw mismatch('an exact 64-bit integer', input)

@@ -1,4 +1,4 @@
-/** Reads and writes the JSON numbers that a double would round. It needs no `JSON.rawJSON`, which Node 20 lacks. */
+/** Reads and writes the JSON numbers that a double would round. */
 import { hasLongNumber } from '@stratalog/proto/exact-json'
 import { Decimal, nextNumber, scalarEnd } from '@stratalog/proto/json-text'
 
@@ -17,7 +17,7 @@ export function withExactNumbers(value: unknown, text: string, copies?: ExactCop
   if (!mayBeRounded(text)) return value
   let quoted = ''
   let copiedEnd = 0
-  for (let start = nextNumber(text, 0); start >= 0; ) {
+  for (let start = nextNumber(text, 0); start >= 0;) {
     const end = scalarEnd(text, start)
     const number = text.slice(start, end)
     if (isRounded(number)) {

@@ -133,7 +133,7 @@ test('the declared type follows the schema', () => {
   assert.equal(tree?.kind === 'struct' && tree.fields[0]?.type, tree)
 })
 
-test('arbitrary schemas and values cause only typed errors, and a schema is compatible with itself', () => {
+test('arbitrary schemas and values cause only typed errors, and a schema is compatible with itself', async () => {
   const keywords = fc.constantFrom(
     'type',
     'enum',
@@ -157,7 +157,7 @@ test('arbitrary schemas and values cause only typed errors, and a schema is comp
     ),
   }))
   const instances = fc.oneof(fc.jsonValue(), fc.record({ a: fc.jsonValue() }))
-  fc.assert(
+  await fc.assert(
     fc.property(schema, instances, fc.boolean(), fc.boolean(), (body, value, isModern, isStrict) => {
       const document = isModern ? { ...DRAFT_2020, allOf: [body] } : body
       try {

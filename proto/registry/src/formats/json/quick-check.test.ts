@@ -52,9 +52,9 @@ function succeeds(run: () => unknown): boolean {
   }
 }
 
-test('the compiled checks accept the values that the library accepts', () => {
+test('the compiled checks accept the values that the library accepts', async () => {
   const reference = { $ref: '#/definitions/root' }
-  fc.assert(
+  await fc.assert(
     fc.property(schemaOf(2), fc.array(valueFor(2), { minLength: 20, maxLength: 20 }), (root, values) => {
       const quick = codecOf({ definitions: { root }, ...reference })
       const library = codecOf({ definitions: { root }, allOf: [reference] })

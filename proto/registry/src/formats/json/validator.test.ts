@@ -44,7 +44,7 @@ test('recursive unions are validated at a depth that exponential time would neve
   }
 })
 
-test('a schema behind a reference gives the same verdict as the schema itself, at any depth', () => {
+test('a schema behind a reference gives the same verdict as the schema itself, at any depth', async () => {
   const names = fc.constantFrom('a', 'b', 'length', '__proto__')
   const { value } = fc.letrec<{ value: unknown }>((tie) => ({
     value: fc.oneof(
@@ -68,7 +68,7 @@ test('a schema behind a reference gives the same verdict as the schema itself, a
       fc.dictionary(fc.constantFrom(...SCHEMA_MAP_KEYWORDS), fc.dictionary(names, tie('schema'), { maxKeys: 2 })),
     ),
   }))
-  fc.assert(
+  await fc.assert(
     fc.property(schema, fc.array(value, { minLength: 3, maxLength: 5 }), (body, values) => {
       const direct = codecOf({ $schema, allOf: [body] })
       const referenced = codecOf({ $schema, $ref: '#/$defs/body', $defs: { body } })

@@ -172,7 +172,7 @@ test('an option that no import defines is not dropped from a descriptor', () => 
   assert.throws(() => parse(encodeFileProto(proto).toString('base64')), /option with number 5000/)
 })
 
-test('a corrupted schema is either rejected, or has a stable text', () => {
+test('a corrupted schema is either rejected, or has a stable text', async () => {
   const texts = [ORDER, LEGACY, EDITION]
   const inputs = [
     ...texts.map((text) => ({ bytes: Buffer.from(text), encoding: 'utf8' as const })),
@@ -200,7 +200,7 @@ test('a corrupted schema is either rejected, or has a stable text', () => {
       assert.ok(schema.serializedText!() && schema.normalizedText())
     },
   )
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('the files that protoc includes need no reference, and their options survive a descriptor', () => {

@@ -173,8 +173,8 @@ const values = fc
   .tuple(scalars, fc.option(scalars), fc.array(scalars, { maxLength: 2 }), signed64)
   .map(([own, next, items, key]) => ({ ...own, next, items, children: { [String(key)]: own } }))
 
-test('every value survives a round trip', () => {
-  fc.assert(
+test('every value survives a round trip', async () => {
+  await fc.assert(
     fc.property(values, (value) => {
       const payload = ALL.encode(value)
       ALL.validate(payload)
@@ -183,7 +183,7 @@ test('every value survives a round trip', () => {
   )
 })
 
-test('garbage either decodes to a value that can be encoded, or is a ValueError', () => {
+test('garbage either decodes to a value that can be encoded, or is a ValueError', async () => {
   const corrupted = fc.tuple(values, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
     const payload = ALL.encode(value)
     payload[at % payload.length] = byte
@@ -192,7 +192,7 @@ test('garbage either decodes to a value that can be encoded, or is a ValueError'
   const random = fc
     .array(fc.constantFrom(0, 1, 2, 4, 8, 10, 16, 18, 24, 26, 27, 28, 42, 50, 58, 66, 255))
     .map((bytes) => Buffer.from(bytes))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(corrupted, random), fc.constantFrom(ALL, KNOWN, LEGACY), (payload, codec) => {
       let value: unknown
       try {

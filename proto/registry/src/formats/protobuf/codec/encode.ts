@@ -55,7 +55,7 @@ function writeFields(writer: protobuf.Writer, plan: MessagePlan, value: DataValu
 /** Writes the encoded fields that a decoder has kept. */
 function writeUnknown(writer: protobuf.Writer, plan: MessagePlan, bytes: Buffer | null): void {
   if (bytes === null) return
-  for (const reader = new WireReader(bytes); reader.position < reader.end; ) {
+  for (const reader = new WireReader(bytes); reader.position < reader.end;) {
     const tag = reader.tag()
     const field = plan.byNumber[tag >>> 3]
     if (field !== undefined) throw new ValueError(`number ${field.number} belongs to the field ${field.name}`)

@@ -33,15 +33,7 @@ export interface Option {
 
 /** Names a message of descriptor.proto, without its suffix `Options`. */
 export type OptionsKind =
-  | 'File'
-  | 'Message'
-  | 'Field'
-  | 'Oneof'
-  | 'ExtensionRange'
-  | 'Enum'
-  | 'EnumValue'
-  | 'Service'
-  | 'Method'
+  'File' | 'Message' | 'Field' | 'Oneof' | 'ExtensionRange' | 'Enum' | 'EnumValue' | 'Service' | 'Method'
 
 export interface Declaration {
   readonly name: string
