@@ -76,8 +76,8 @@ importers:
         version: 8.23.4
     devDependencies:
       '@duckdb/node-api':
-        specifier: 2.0.1-r.2
-        version: 2.0.1-r.2
+        specifier: 1.5.5-r.5
+        version: 1.5.5-r.5
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -128,8 +128,8 @@ importers:
   bench:
     dependencies:
       '@duckdb/node-api':
-        specifier: 2.0.1-r.2
-        version: 2.0.1-r.2
+        specifier: 1.5.5-r.5
+        version: 1.5.5-r.5
       '@platformatic/kafka':
         specifier: 2.20.0
         version: 2.20.0
@@ -344,8 +344,8 @@ importers:
         version: 9.0.0
     devDependencies:
       '@duckdb/node-api':
-        specifier: 2.0.1-r.2
-        version: 2.0.1-r.2
+        specifier: 1.5.5-r.5
+        version: 1.5.5-r.5
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -819,55 +819,55 @@ packages:
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
     engines: {node: '>=0.1.90'}
 
-  '@duckdb/node-api@2.0.1-r.2':
-    resolution: {integrity: sha512-Lb562DaIMbktPRGk0nUpRyG5OxNh4AAx9SHYipWKx8qXE/LwlpQL3KJgwNvRHoLeUnIKm34/ZqWJw4MF0l9psQ==}
+  '@duckdb/node-api@1.5.5-r.5':
+    resolution: {integrity: sha512-ZMX+sel3DjSKbGuQ44Y5Tp5LwYjlJkhB5faKr+9sSMcxixDMSW+8vaTOD1uRDuN9o0udUoCY/XX9PI1haEZuZg==}
 
-  '@duckdb/node-bindings-darwin-arm64@2.0.1-r.2':
-    resolution: {integrity: sha512-vQMSAU2WUKIaKzHzRTki8FQtY/UEMvyd9hPE839OT1kFvGT037qdRPcjK7PY0zI4c9BzSpdrvL6yizp+H067eA==}
+  '@duckdb/node-bindings-darwin-arm64@1.5.5-r.5':
+    resolution: {integrity: sha512-WJdeLTFy4pRg60rkbp9smtlP1iIQ8ErtIJkxS+2LQtM1ZZMSByyW+3WPpNoKe7IwPtVl2fLlPw7tDmQW4Z974g==}
     cpu: [arm64]
     os: [darwin]
 
-  '@duckdb/node-bindings-darwin-x64@2.0.1-r.2':
-    resolution: {integrity: sha512-hKLu8XAlRyCLVlluq+O+92KHnMxaQILtTU1NpjePDXktjzMFQZxeKuJoqgEn8GLuvmKGOYmrIvd5x1sQ2WzctQ==}
+  '@duckdb/node-bindings-darwin-x64@1.5.5-r.5':
+    resolution: {integrity: sha512-rN0KjX13MwVQ5V5ufykolty/tf4SaafOpGWcUA1Cegf98jPeRdsJsEE1IMXn8n3u6WvMSZEVJmHJ3ma4Hr7Vzg==}
     cpu: [x64]
     os: [darwin]
 
-  '@duckdb/node-bindings-linux-arm64-musl@2.0.1-r.2':
-    resolution: {integrity: sha512-skw0fULT01R9VYRjKQYB0OEeEtdMQ5C24ifhjjtgvV8ccjvPtu+QbF9arrWmxLKrScD5mCtdc2L56oMAOFnTOg==}
+  '@duckdb/node-bindings-linux-arm64-musl@1.5.5-r.5':
+    resolution: {integrity: sha512-00z3mYHUBAucp3L73EoftKDdaGOaV8ENELejiT+PK7dFjTzdXxqhJwZ1LaQV1/zEhIecz+x23f6WvFhWw+7XXQ==}
     cpu: [arm64]
     os: [linux]
     libc: [musl]
 
-  '@duckdb/node-bindings-linux-arm64@2.0.1-r.2':
-    resolution: {integrity: sha512-yg7S+zEBjvqlo72xgOhpl17zEuGmw30mhXSZ/P1SpUwjoBmy1WEUJINyMCJbgpbU05wwh1MrJQ7uAu7eHmrIzQ==}
+  '@duckdb/node-bindings-linux-arm64@1.5.5-r.5':
+    resolution: {integrity: sha512-CafH2AIvXtpwDynG3KB/4uEOHRGlFoB7auCRMIwH3BKNIobsANV5LSpDJ3tfyRCFIsK6e8AT1eseWVnu2Dv3cw==}
     cpu: [arm64]
     os: [linux]
     libc: [glibc]
 
-  '@duckdb/node-bindings-linux-x64-musl@2.0.1-r.2':
-    resolution: {integrity: sha512-z3A0/+0BNFA3tAp56zKq/yrXv7kQZFyOcynsHr4UJIJH4oSbSZSu0LNsPEnNActuehEOjePsbr2NWIt+A9BzXg==}
+  '@duckdb/node-bindings-linux-x64-musl@1.5.5-r.5':
+    resolution: {integrity: sha512-S5qEc7F+GjXt85T2xArjjvN5oc/IjtH6zsLJsuo8N3fQolheBCefemIMdZoK2Jik8a0sBxidiS6Ld4qprMPPDw==}
     cpu: [x64]
     os: [linux]
     libc: [musl]
 
-  '@duckdb/node-bindings-linux-x64@2.0.1-r.2':
-    resolution: {integrity: sha512-vbakzlXbmQXNPOuXLnqOX5V4TXHuv5DqsPjE5HNfjyGVNjFBYD1aaoBII05jE7Kg9yOE6IF64Pr4mO95aHG5oA==}
+  '@duckdb/node-bindings-linux-x64@1.5.5-r.5':
+    resolution: {integrity: sha512-kCyq6BXhn6QXfwF8yVdVKriSSHP+rfVWcJ56cG8qZzlOZpxyvT5WGm6jMshxg4ditLlOsHsIN/D47RYrcjXuHQ==}
     cpu: [x64]
     os: [linux]
     libc: [glibc]
 
-  '@duckdb/node-bindings-win32-arm64@2.0.1-r.2':
-    resolution: {integrity: sha512-niiGb35MZQAfkowvCw4zdtS+DBQ7+M4j/Xmdo9ptcHKJ1KOX91TIhzSE619CzxmiXuSsTbjjOtpl5upW0PFwOQ==}
+  '@duckdb/node-bindings-win32-arm64@1.5.5-r.5':
+    resolution: {integrity: sha512-L3Mroc23xhqOowWVElni8LgEmsm5e9DdG1y2pLka/1ug3Pl2vpQMl1Phxwz4UEMF8DOBbMgN5BBNrYwG2BFo+g==}
     cpu: [arm64]
     os: [win32]
 
-  '@duckdb/node-bindings-win32-x64@2.0.1-r.2':
-    resolution: {integrity: sha512-E3QYSYD59h6YHWrUMR9Rw6Dmpv2f6taTJFXFlbQvNbj5GET0u92L9TP2JIuNQhaTN7rg28/b1uMwQCoPRHczrw==}
+  '@duckdb/node-bindings-win32-x64@1.5.5-r.5':
+    resolution: {integrity: sha512-mBGFn8netT/AAhK4TOG6Fw47+Db68CxCVtQ9qfxZc1kZAjds+aYrh17Fd/u5CbTDdxILsrcyuF8q9cUcm54kQA==}
     cpu: [x64]
     os: [win32]
 
-  '@duckdb/node-bindings@2.0.1-r.2':
-    resolution: {integrity: sha512-Fi4wJCGpqsvsDHsTi9iuqTOIyD2zQZY4SX7T/vMwcjF7CHIIxrZIuCjgYN5AW9gtAbtdYyZvIjus5WBuPJar0w==}
+  '@duckdb/node-bindings@1.5.5-r.5':
+    resolution: {integrity: sha512-sR7x91TfBunLqLbdvrcdiPCU+VGEQFPicxh1STZM402fuHW2ituPTAo2bY3IlntsvJShltrKF4R6B+JYPlAPZg==}
 
   '@esbuild/aix-ppc64@0.28.2':
     resolution: {integrity: sha512-XExcO+dvLKvVtNTibSTBej1NCAbaGhWn9Ww1ZPx80qsahhPFe/8jgWP0IchNe0F3HwkU7n8ejhH8bjonqht8mQ==}
@@ -2918,46 +2918,46 @@ snapshots:
   '@colors/colors@1.5.0':
     optional: true
 
-  '@duckdb/node-api@2.0.1-r.2':
+  '@duckdb/node-api@1.5.5-r.5':
     dependencies:
-      '@duckdb/node-bindings': 2.0.1-r.2
+      '@duckdb/node-bindings': 1.5.5-r.5
 
-  '@duckdb/node-bindings-darwin-arm64@2.0.1-r.2':
+  '@duckdb/node-bindings-darwin-arm64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-darwin-x64@2.0.1-r.2':
+  '@duckdb/node-bindings-darwin-x64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-linux-arm64-musl@2.0.1-r.2':
+  '@duckdb/node-bindings-linux-arm64-musl@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-linux-arm64@2.0.1-r.2':
+  '@duckdb/node-bindings-linux-arm64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-linux-x64-musl@2.0.1-r.2':
+  '@duckdb/node-bindings-linux-x64-musl@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-linux-x64@2.0.1-r.2':
+  '@duckdb/node-bindings-linux-x64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-win32-arm64@2.0.1-r.2':
+  '@duckdb/node-bindings-win32-arm64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings-win32-x64@2.0.1-r.2':
+  '@duckdb/node-bindings-win32-x64@1.5.5-r.5':
     optional: true
 
-  '@duckdb/node-bindings@2.0.1-r.2':
+  '@duckdb/node-bindings@1.5.5-r.5':
     dependencies:
       detect-libc: 2.1.2
     optionalDependencies:
-      '@duckdb/node-bindings-darwin-arm64': 2.0.1-r.2
-      '@duckdb/node-bindings-darwin-x64': 2.0.1-r.2
-      '@duckdb/node-bindings-linux-arm64': 2.0.1-r.2
-      '@duckdb/node-bindings-linux-arm64-musl': 2.0.1-r.2
-      '@duckdb/node-bindings-linux-x64': 2.0.1-r.2
-      '@duckdb/node-bindings-linux-x64-musl': 2.0.1-r.2
-      '@duckdb/node-bindings-win32-arm64': 2.0.1-r.2
-      '@duckdb/node-bindings-win32-x64': 2.0.1-r.2
+      '@duckdb/node-bindings-darwin-arm64': 1.5.5-r.5
+      '@duckdb/node-bindings-darwin-x64': 1.5.5-r.5
+      '@duckdb/node-bindings-linux-arm64': 1.5.5-r.5
+      '@duckdb/node-bindings-linux-arm64-musl': 1.5.5-r.5
+      '@duckdb/node-bindings-linux-x64': 1.5.5-r.5
+      '@duckdb/node-bindings-linux-x64-musl': 1.5.5-r.5
+      '@duckdb/node-bindings-win32-arm64': 1.5.5-r.5
+      '@duckdb/node-bindings-win32-x64': 1.5.5-r.5
 
   '@esbuild/aix-ppc64@0.28.2':
     optional: true

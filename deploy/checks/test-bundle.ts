@@ -101,7 +101,8 @@ function lazyCommonJsPackages(): Plugin {
         if (pluginData === 'resolving' || isBuiltin(path) || WORKSPACE_SPECIFIER.test(path)) return null
         const resolved = await build.resolve(path, { kind, resolveDir, pluginData: 'resolving' })
         if (resolved.errors.length > 0) return kind === 'import-statement' ? null : { path, external: true }
-        if (isInEsModulePackage(resolved.path)) return null
+        // That package loads some of its modules by path, which would duplicate its classes.
+        if (isInEsModulePackage(resolved.path) && path !== '@platformatic/kafka') return null
         const required = await build.resolve(path, { kind: 'require-call', resolveDir, pluginData: 'resolving' })
         return { path: required.path || resolved.path, namespace: 'commonjs' }
       })

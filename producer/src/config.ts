@@ -9,7 +9,7 @@ import {
   type Serialize,
 } from '@stratalog/client'
 import { checkOptions, type OptionHints, type OptionNames } from '@stratalog/proto'
-import { Compression, type CompressionName, checkCodec } from '@stratalog/proto/records'
+import { Compression, type CompressionName } from '@stratalog/proto/records'
 import type { ProducerRecord } from './record.ts'
 import type { DeliveryFailure } from './record-ack.ts'
 
@@ -140,7 +140,6 @@ export function resolveProducerConfig<K, V>(options: ProducerOptions<K, V>): Pro
   const maxInFlight = { default: 5, min: 1, max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100 }
   const codecs = Object.keys(Compression) as CompressionName[]
   const compression = checkedChoice('compression', options.compression, codecs, 'none')
-  checkCodec(compression)
   return {
     acks,
     idempotent,

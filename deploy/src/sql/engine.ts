@@ -8,7 +8,7 @@ import { CommandError } from '../diagnostics/command-error.ts'
 
 export type DuckDbModule = typeof DuckDb
 
-export const DUCKDB_PACKAGE = '@duckdb/node-api@2.0.1-r.2'
+export const DUCKDB_PACKAGE = '@duckdb/node-api@1.5.5-r.5'
 export const STREAM_FAILED = 'the query failed after it had returned some rows'
 /** The analysis of queries depends on the syntax tree of this series. */
 const VERSION_PREFIX = 'v1.5.'

@@ -133,5 +133,5 @@ export const recordTargets: readonly FuzzTarget[] = [
   codecTarget('snappy', snappyCodec),
   codecTarget('snappy-js', () => jsSnappyCodec, nativeSnappyCodec),
   codecTarget('gzip', () => gzipCodec),
-  codecTarget('zstd', zstdCodec),
+  codecTarget('zstd', () => zstdCodec),
 ]

@@ -16,6 +16,7 @@ import { gunzip, inflateRaw, type Zlib } from 'node:zlib'
 import type { CompressionName } from './codec.ts'
 import { measureLz4Block } from './compression/lz4-block.ts'
 import { parseLz4Frame } from './compression/lz4-frame.ts'
+import { zstdFrameEnd } from './compression/zstd-frame.ts'
 import { decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 
@@ -26,9 +27,6 @@ const GZIP_TRAILER_BYTES = 8
 const GZIP_FLAG = { headerCrc: 2, extra: 4, name: 8, comment: 16 } as const
 
 /** RFC 8878, section 3.1. */
-const ZSTD_MAGIC = 0xfd2f_b528
-const ZSTD_SKIPPABLE_MAGIC = 0x184d_2a50
-const ZSTD_RLE_BLOCK = 1
 /** Limits the frames of a batch, because checking each additional frame needs a new decompression context. */
 const ZSTD_FRAMES_MAX = 16
 
@@ -114,33 +112,6 @@ function isEmptyZstdFrame(frame: Buffer): boolean {
     if (error instanceof CorruptMessageError) return false
     throw error
   }
-}
-
-/** Finds a frame's end from its block headers, because not every version of node:zlib notices a truncated frame. */
-function zstdFrameEnd(section: Buffer, start: number): number {
-  const checkedEnd = (end: number): number => {
-    if (end > section.length) throw new CorruptMessageError('zstd frame is truncated', start)
-    return end
-  }
-  const magic = section.length - start < 4 ? 0 : section.readUInt32LE(start)
-  if (magic >>> 4 === ZSTD_SKIPPABLE_MAGIC >>> 4)
-    return checkedEnd(checkedEnd(start + 8) + section.readUInt32LE(start + 4))
-  if (magic !== ZSTD_MAGIC) {
-    throw new CorruptMessageError(`${section.length - start} bytes follow the last zstd frame`, start)
-  }
-  const descriptor = section[checkedEnd(start + 5) - 1]!
-  const isSingleSegment = (descriptor & 0x20) !== 0
-  const windowBytes = isSingleSegment ? 0 : 1
-  const dictionaryBytes = [0, 1, 2, 4][descriptor & 3]!
-  const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >>> 6]!
-  const checksumBytes = descriptor & 4
-  let at = start + 5 + windowBytes + dictionaryBytes + contentSizeBytes
-  for (let isLast = false; !isLast;) {
-    const header = section.readUIntLE(checkedEnd(at + 3) - 3, 3)
-    isLast = (header & 1) === 1
-    at += 3 + (((header >>> 1) & 3) === ZSTD_RLE_BLOCK ? 1 : header >>> 3)
-  }
-  return checkedEnd(at + checksumBytes)
 }
 
 function checkLz4(section: Buffer): void {

@@ -9,11 +9,10 @@ import type { BlockCodec } from './compression/block-codec.ts'
 import { jsLz4Codec, nativeLz4Codec as loadLz4Codec, lz4Codec } from './compression/lz4-codec.ts'
 import { parseLz4Frame } from './compression/lz4-frame.ts'
 import { jsSnappyCodec, nativeSnappyCodec as loadSnappyCodec } from './compression/snappy-codec.ts'
-import { gzipCodec, zstdCodec as loadZstdCodec } from './compression/zlib-codecs.ts'
+import { gzipCodec, zstdCodec } from './compression/zlib-codecs.ts'
 import { compress, compressSync, decompress, decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 
-const zstdCodec = loadZstdCodec()
 const nativeLz4Codec = loadLz4Codec()
 const nativeSnappyCodec = loadSnappyCodec()
 const implementations: [string, BlockCodec | null][] = [

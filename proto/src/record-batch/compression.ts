@@ -19,12 +19,7 @@ const CODECS: { readonly [Name in Exclude<CompressionName, 'none'>]: () => Block
   gzip: () => gzipCodec,
   snappy: snappyCodec,
   lz4: () => lz4Codec,
-  zstd: zstdCodec,
-}
-
-/** Checks that the codec is available. Errors: UNSUPPORTED_COMPRESSION_TYPE for zstd on a Node version without it. */
-export function checkCodec(codec: CompressionName): void {
-  if (codec !== 'none') CODECS[codec]()
+  zstd: () => zstdCodec,
 }
 
 /**

@@ -2,7 +2,7 @@
 export { AbortedBatches } from './aborted-batches.ts'
 export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
-export { checkCodec, compressSync, DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
+export { compressSync, DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
 export { decodeControlRecord, encodeLeaderChange, encodeRecordsDeleted, encodeVoters } from './control-batch.ts'
 export { CorruptMessageError } from './corrupt-message-error.ts'
 export { crc32c } from './crc32c.ts'

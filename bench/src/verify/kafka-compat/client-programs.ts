@@ -39,11 +39,11 @@ export const GO_MODULES: Readonly<Record<string, string>> = {
 
 const CLIENTS: readonly KnownClient[] = [
   { name: 'kafkajs', version: '2.2.4', prepare: async () => nodeProgram('kafkajs.mjs') },
-  { name: '@platformatic/kafka', version: '2.12.1', prepare: async () => nodeProgram('platformatic.mjs') },
+  { name: '@platformatic/kafka', version: '2.20.0', prepare: async () => nodeProgram('platformatic.mjs') },
   { name: 'kcat', version: '1.7', prepare: prepareKcat },
   {
     name: 'confluent-kafka',
-    version: '2.16.0',
+    version: '2.16.2',
     prepare: (version) => preparePythonProgram('confluent.py', `confluent-kafka==${version}`),
   },
   { name: 'aiokafka', version: '0.14.0', prepare: (version) => preparePythonProgram('aio.py', `aiokafka==${version}`) },

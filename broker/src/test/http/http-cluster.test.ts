@@ -125,7 +125,7 @@ test('a stuck record is reported in its group and as a problem', async () => {
     problem = (await ask<Cluster>('/v1/cluster', 2)).problems.find(({ kind }) => kind === 'stuck-group')
     return problem !== undefined
   }, 'the problem')
-  assert.deepEqual(problem!.place, { group: 'stuck', ...place })
+  assert.deepEqual(problem!.place, { group: 'stuck', memberId: 'm1', topic: 'orders', partition: 1, offset: 7 })
   await send('DELETE', '/v1/groups/stuck', undefined, 0, 409)
 })
 

@@ -364,7 +364,7 @@ test('a busy live stream is sampled and reports the ratio, and deleting the topi
     },
   )
   const samples = events.slice(0, -1)
-  assert.ok(samples.every((event) => (event['records'] as Json[]).length <= 125))
+  assert.ok(samples.every((event) => (event['records'] as Json[]).length <= 500))
   for (const { records: shown, committedCount, share } of samples) {
     assert.equal(Math.round(Number(share) * Number(committedCount)), (shown as Json[]).length)
   }

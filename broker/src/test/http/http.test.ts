@@ -38,9 +38,9 @@ test('an invalid request is rejected with the field and its limit', async () => 
     [await upgrade({ featureLevel: 0 }), 'featureLevel', /0 is less than 1/],
     [await upgrade({ level: 1 }), 'level', /no such field/],
     [await upgrade('{'), 'body', /not JSON/],
-    [await upgrade([]), '', /Expected "object"/],
+    [await upgrade([]), '', /type must be "object"/],
     [await upgrade({}, '?dryrun=true'), 'dryrun', /did you mean dryRun/],
-    [await upgrade({}, '?dryRun=yes'), 'dryRun', /Expected "boolean"/],
+    [await upgrade({}, '?dryRun=yes'), 'dryRun', /type must be "boolean"/],
     [await upgrade({}, '?dryRun=true&dryRun=false'), 'dryRun', /twice/],
   ]
   for (const [response, field, message] of refusals) {

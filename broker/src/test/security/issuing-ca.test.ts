@@ -30,7 +30,11 @@ test('a broker accepts the certificates of that CA, and not those of its root', 
   const callWith = async (authority: typeof root): Promise<void> => {
     const own = newClientCertificate(authority, 'ann')
     const pems = [root.certificate + issuing.certificate, own.key, own.certificate].map((text) => Buffer.from(text))
-    using client = new WireClient(broker.bootstrap, {}, credentials.createSsl(...pems))
+    using client = new WireClient(
+      broker.bootstrap,
+      { 'grpc.ssl_target_name_override': 'localhost' },
+      credentials.createSsl(...pems),
+    )
     await client.call(MetadataService.describeCluster, {})
   }
   await callWith(issuing)

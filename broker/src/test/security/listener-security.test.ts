@@ -40,7 +40,11 @@ async function servesAnonymous(address: string, usesTls: boolean): Promise<boole
     const [response] = await once(request, 'response')
     assert.equal(response.resume().statusCode, 200)
   }
-  using grpc = new WireClient(address, {}, usesTls ? credentials.createSsl(ca) : undefined)
+  using grpc = new WireClient(
+    address,
+    { 'grpc.ssl_target_name_override': 'localhost' },
+    usesTls ? credentials.createSsl(ca) : undefined,
+  )
   const results = await Promise.allSettled([kafka(), grpc.call(MetadataService.describeCluster, {}), http()])
   return results.map(({ status }) => status === 'fulfilled')
 }

@@ -28,7 +28,11 @@ async function start(t: TestContext) {
   const { 'tls.ca.file': _, ...files } = directory.settings
   const broker = await startTestBroker({ settings: { tls: 'required', ...files } })
   t.after(() => broker.close())
-  const client = new WireClient(broker.bootstrap, {}, credentials.createSsl(ca))
+  const client = new WireClient(
+    broker.bootstrap,
+    { 'grpc.ssl_target_name_override': 'localhost' },
+    credentials.createSsl(ca),
+  )
   t.after(() => client[Symbol.dispose]())
   return { broker, directory, client }
 }

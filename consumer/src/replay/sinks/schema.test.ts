@@ -228,7 +228,7 @@ test('all values of a duplicate JSON key are kept', () => {
 test('a value nested too deeply for the stack is kept as text', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('a:json'), place: true, rest: true }
   const shaper = new RowShaper(schema, PLACE)
-  const value = `{"a":${'['.repeat(50_000)}${']'.repeat(50_000)}}`
+  const value = `{"a":${'['.repeat(50_000)}1.0${']'.repeat(50_000)}}`
   assert.equal(shaper.shape(record({ value })), null)
   assert.deepEqual(shaper.row.slice(5), [JSON.stringify(value), null])
   assert.match(shaper.misfits.all[0]?.detail ?? '', /nested too deeply/)

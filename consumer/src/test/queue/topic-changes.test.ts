@@ -18,7 +18,11 @@ test('a queue that does not exist reads as empty, and is not created', WITH_TIME
   await using queue = createQueue(world.client, 'absent', { order: 'key', rateLimit: { max: 1, periodMs: 1 } })
   assert.deepEqual(await queue.controls(), { paused: false, rateLimit: null, bindings: [] })
   const listings = [queue.jobs(), queue.schedules(), queue.delayedJobs(), queue.dead.jobs()]
-  const lists = await Promise.all([queue.peek(), queue.dead.peek(), ...listings.map(Array.fromAsync<unknown>)])
+  const lists = await Promise.all([
+    queue.peek(),
+    queue.dead.peek(),
+    ...listings.map((listing) => Array.fromAsync<unknown>(listing)),
+  ])
   assert.deepEqual(lists.flat(), [])
   assert.deepEqual(
     await Promise.all([

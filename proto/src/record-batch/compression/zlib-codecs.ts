@@ -21,8 +21,8 @@ import {
   zstdDecompress,
   zstdDecompressSync,
 } from 'node:zlib'
-import { memoize } from '../native-module.ts'
 import { type BlockCodec, SYNC_BYTES_MAX, toCorruptMessageError } from './block-codec.ts'
+import { zstdFrameEnd } from './zstd-frame.ts'
 
 /** Deno lacks `constants.ZSTD_CLEVEL_DEFAULT`. */
 const ZSTD_DEFAULT_LEVEL = 3
@@ -61,22 +61,24 @@ export const gzipCodec: BlockCodec = zlibCodec({
   }),
 })
 
-/** Returns the zstd codec. Levels 1..22, default 3; negative levels are faster still. */
-export const zstdCodec: () => BlockCodec = memoize(() => {
-  return zlibCodec({
-    name: 'zstd',
-    compressSync: zstdCompressSync,
-    compress: promisify<Buffer, ZstdOptions, Buffer>(zstdCompress),
-    decompressSync: zstdDecompressSync,
-    decompress: promisify<Buffer, ZstdOptions, Buffer>(zstdDecompress),
-    compressOptions: (input, level): ZstdOptions => ({
-      chunkSize: chunkBytes(input.length),
-      params: { [constants.ZSTD_c_compressionLevel]: level ?? ZSTD_DEFAULT_LEVEL },
-      // Declaring the size caps the frame's window at that size, so readers allocate less.
-      pledgedSrcSize: input.length,
-    }),
-  })
+/** Levels 1..22, default 3; negative levels are faster still. */
+export const zstdCodec: BlockCodec = zlibCodec({
+  name: 'zstd',
+  compressSync: zstdCompressSync,
+  compress: promisify<Buffer, ZstdOptions, Buffer>(zstdCompress),
+  decompressSync: (input, limits) => zstdDecompressSync(firstFrame(input), limits),
+  decompress: (input, limits) => promisify<Buffer, ZstdOptions, Buffer>(zstdDecompress)(firstFrame(input), limits),
+  compressOptions: (input, level): ZstdOptions => ({
+    chunkSize: chunkBytes(input.length),
+    params: { [constants.ZSTD_c_compressionLevel]: level ?? ZSTD_DEFAULT_LEVEL },
+    // Declaring the size caps the frame's window at that size, so readers allocate less.
+    pledgedSrcSize: input.length,
+  }),
 })
+
+function firstFrame(section: Buffer): Buffer {
+  return section.subarray(0, zstdFrameEnd(section, 0))
+}
 
 function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
   return {

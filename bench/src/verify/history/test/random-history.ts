@@ -12,6 +12,7 @@ export type Random = () => number
 /** Uniformly distributed over [0, 1), unlike fast-check's own floats, which are mostly close to 0. */
 export const UNIFORM_NUMBERS: fc.Arbitrary<IteratorObject<number, undefined>> = fc.iterator(
   fc.nat(9999).map((number) => number / 10_000),
+  { minLength: Number.POSITIVE_INFINITY },
 )
 
 interface LoggedValue {

@@ -27,13 +27,13 @@ const SR_MODULES = [
 
 export const REGISTRY_CLIENTS: readonly RegistryClient[] = [
   {
-    name: 'confluent-kafka 2.16.0',
+    name: 'confluent-kafka 2.16.2',
     exactLongFormats: ['AVRO', 'PROTOBUF'],
     supportsIdHeader: true,
     supportsMessageIndexes: true,
     prepare: async () => {
       const directory = await installPythonPackage(
-        'confluent-kafka[avro,json,protobuf]==2.16.0',
+        'confluent-kafka[avro,json,protobuf]==2.16.2',
         'grpcio-tools==1.86.1',
       )
       const env = { PYTHONPATH: directory, PYTHONDONTWRITEBYTECODE: '1' }

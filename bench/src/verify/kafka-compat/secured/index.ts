@@ -47,14 +47,14 @@ const REJECTIONS = Object.keys(REJECTION_PATTERNS) as Rejection[]
 const CLIENTS: readonly SecuredClient[] = [
   { name: 'kafka-clients 4.4.0', mechanism: 'SCRAM-SHA-512', isAdmin: true },
   {
-    name: 'confluent-kafka 2.16.0',
+    name: 'confluent-kafka 2.16.2',
     mechanism: 'SCRAM-SHA-256',
     // This client does not distinguish a wrong host name from a wrong CA.
     rejectionPatterns: { 'a wrong host name': /certificate verify failed/ },
   },
   { name: 'kafkajs 2.2.4', mechanism: 'PLAIN' },
   {
-    name: '@platformatic/kafka 2.12.1',
+    name: '@platformatic/kafka 2.20.0',
     mechanism: 'SCRAM-SHA-512',
     // The broker's message is nested one `cause` deeper than Node prints.
     rejectionPatterns: { 'a wrong password': /SASL authentication failed/ },
