@@ -22,7 +22,7 @@ import { Fetcher } from './fetcher.ts'
 import { BatchIterator, RecordIterator } from './iterators.ts'
 import type { ResolvedConsumerOptions } from './options.ts'
 import type { PartitionState } from './partition-state.ts'
-import { invalidRequestError, type Position, resolvePosition } from './positions.ts'
+import { invalidRequestError, type PauseSelection, type Position, resolvePosition } from './positions.ts'
 import { type DeliveryObserver, ITERATION_OPTIONS, type IterationOptions, type PullSource } from './pull-iterator.ts'
 import { type OffsetLookup, offsetLookupFor, planStart } from './start-plan.ts'
 import type { EmitEvent, SubscriptionEvents } from './subscription-events.ts'
@@ -178,17 +178,34 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return this.core.partitions.reduce((sum, partition) => sum + partition.bufferedBytes, 0)
   }
 
-  /** Stops delivering and fetching the partition's records. Buffered records are kept. */
-  pause(topicPartition: TopicPartition): void {
-    const partition = this.find(topicPartition)
-    this.core.pause(partition)
-    this.onPauseChanged(partition)
+  /**
+   * Stops delivering and fetching the records of a partition, of a topic, or by default of the whole subscription.
+   * Buffered records are kept. The pause of a topic or subscription includes the partitions that are assigned later.
+   * Errors: INVALID_REQUEST for a partition that is not assigned, or a topic that is not read.
+   */
+  pause(selection?: PauseSelection): void {
+    this.#setPaused(selection, true)
   }
 
-  resume(topicPartition: TopicPartition): void {
-    const partition = this.find(topicPartition)
-    this.core.resume(partition)
-    this.onPauseChanged(partition)
+  /** Ends the pauses of the selected partitions, whichever call has paused them. Errors: as for `pause`. */
+  resume(selection?: PauseSelection): void {
+    this.#setPaused(selection, false)
+  }
+
+  #setPaused(selection: PauseSelection | undefined, isPaused: boolean): void {
+    if (selection !== undefined && typeof selection?.topic !== 'string')
+      throw invalidRequestError('pause and resume take { topic, partition }, { topic } or nothing')
+    const { topic = null, partition } = selection ?? {}
+    if (selection !== undefined && partition === undefined)
+      checkOptions('pause or resume', selection, { topic: true, partition: true })
+    if (topic !== null && !this.mayBeAssigned(topic)) throw invalidRequestError(`topic ${topic} is not assigned`)
+    const selected =
+      partition === undefined ? this.core.setDefaultPause(topic, isPaused) : [this.find({ topic: topic!, partition })]
+    for (const state of selected) {
+      if (isPaused) this.core.pause(state)
+      else this.core.resume(state)
+    }
+    for (const state of selected) this.onPauseChanged(state)
   }
 
   /**
@@ -203,6 +220,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     const partition = this.find(topicPartition)
     const target = resolvePosition(position, 'position')
     throwIfAborted(options.signal)
+    this.assertMaySeek(partition)
     this.core.beginSeek(partition)
     const { generation } = partition
     this.onSeekBegun(partition)
@@ -242,6 +260,12 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected willBeRevoked(_partition: PartitionState, _error: StratalogError): boolean {
     return false
   }
+
+  protected mayBeAssigned(topic: string): boolean {
+    return this.core.partitions.some((partition) => partition.topic === topic)
+  }
+
+  protected assertMaySeek(_partition: PartitionState): void {}
 
   protected onPauseChanged(_partition: PartitionState): void {}
 

@@ -22,7 +22,22 @@ import {
   resolveRunOptions,
   type TransactionalRunOptions,
 } from './group/run/run-options.ts'
-import { resolveSubscribeOptions, SUBSCRIBE_OPTIONS, type SubscribeOptions } from './group/subscribe-options.ts'
+import {
+  type AnyStatefulOptions,
+  isStateful,
+  type RunSourceOptions,
+  resolveSourceOptions,
+  resolveStateOptions,
+  STATEFUL_RUN_OPTIONS,
+  type StatefulRunOptions,
+} from './group/state/state-options.ts'
+import type { StateTopicOptions } from './group/state/state-topic.ts'
+import {
+  type GroupStart,
+  resolveSubscribeOptions,
+  SUBSCRIBE_OPTIONS,
+  type SubscribeOptions,
+} from './group/subscribe-options.ts'
 import {
   CONSUMER_OPTIONS_ADVICE,
   type ConsumerOptions,
@@ -41,7 +56,13 @@ import { offsetLookupFor, planStart } from './start-plan.ts'
 import { Subscription, type SubscriptionPartition } from './subscription.ts'
 
 /** The options of `consumer.run`, which combine the options of `subscribe` and of the subscription's `run`. */
-type GroupRunOptions<K, V> = SubscribeOptions & (RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown>)
+type GroupRunOptions<K, V> = StatefulSubscribeOptions &
+  (RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown> | AnyStatefulOptions<K, V>)
+
+/** With state, `from` defaults to `earliest`, and `assignor` to `range` if there are several topics. */
+export interface StatefulSubscribeOptions extends Omit<SubscribeOptions, 'from'> {
+  readonly from?: GroupStart | undefined
+}
 
 export interface AssignCallOptions {
   /** Cancels the call. After the call has resolved, it cancels the subscription, whose iterations throw CANCELLED. */
@@ -69,6 +90,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   readonly client: Client
   readonly #options: ResolvedConsumerOptions<K, V>
   readonly #ownsClient: boolean
+  readonly #assignWithDefaults: StateTopicOptions['assign'] = (selection, signal) =>
+    createConsumer(this.client).assign(selection, { signal })
   #isOpening = false
   #subscription: Subscription<K, V> | GroupSubscription<K, V> | null = null
   #closed = false
@@ -122,7 +145,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return await this.#openExclusively(signal, async () => {
       const setup = this.#replaceSubscription(signal)
       const options = { ...setup.options, rack: subscribe.rack }
-      const subscription = new GroupSubscription({ ...setup, options, subscribe })
+      const subscription = new GroupSubscription({ ...setup, options, subscribe, assign: this.#assignWithDefaults })
       this.#subscription = subscription
       await subscription.join(this.client.options.requestTimeoutMs)
       return subscription
@@ -135,15 +158,49 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    *
    * Resolves when the consumer is closed and all handlers have returned. Errors: as for those two methods.
    */
+  run<S, OutKey, OutValue>(
+    options: StatefulSubscribeOptions & StatefulRunOptions<K, V, S, OutKey, OutValue>,
+  ): Promise<void>
   run<OutKey, OutValue>(options: SubscribeOptions & TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: SubscribeOptions & RunOptions<K, V>): Promise<void>
   async run(options: GroupRunOptions<K, V>): Promise<void> {
     const { subscribe, run } = splitGroupRunOptions(options)
+    if (!isStateful<K, V>(run)) {
+      resolveRunOptions(run)
+      return await this.#runInGroup(subscribe, run, (subscription) => subscription.run(run))
+    }
+    const settings = resolveStateOptions(subscribe.group, run)
+    const { from = 'earliest', topics = [], assignor = topics.length > 1 ? 'range' : undefined } = subscribe
+    await this.#runInGroup({ ...subscribe, from, assignor }, settings.run, (subscription) =>
+      subscription.runWithState(settings),
+    )
+  }
+
+  /**
+   * Copies from another system into topics, exactly once: calls `poll` repeatedly in one instance of the group, and
+   * commits what it sends together with its state. An instance that has been replaced can commit nothing.
+   *
+   * Resolves when the consumer is closed. Errors: as for `run`.
+   */
+  runSource<S, OutKey, OutValue>(options: RunSourceOptions<S, OutKey, OutValue>): Promise<void>
+  async runSource(options: RunSourceOptions<unknown, unknown, unknown>): Promise<void> {
+    const settings = resolveSourceOptions<K, V>(options)
+    const { group, sessionTimeoutMs } = options
+    // The owner of the state topic's only partition is the one that polls.
+    const subscribe = { group, sessionTimeoutMs, topics: [settings.topic], from: 'latest' } as const
+    await this.#runInGroup(subscribe, settings.run, (subscription) => subscription.runWithState(settings))
+  }
+
+  async #runInGroup(
+    subscribe: SubscribeOptions,
+    run: Pick<RunOptions, 'signal' | 'onAbort'>,
+    work: (subscription: GroupSubscription<K, V>) => Promise<void>,
+  ): Promise<void> {
     this.#assertOpen()
     let subscription: GroupSubscription<K, V> | null = null
     try {
       subscription = await this.subscribe(subscribe, { signal: run.signal })
-      await subscription.run(run)
+      await work(subscription)
     } catch (error) {
       const wasClosedWhileJoining = subscription === null && this.#closed && isStratalogError(error, 'CLIENT_CLOSED')
       if (!wasClosedWhileJoining && !isIntendedAbort(error, run)) throw error
@@ -255,18 +312,14 @@ function checkedKeyOf({ topic, partition }: PartitionAssignment): string {
   return `${topic}/${partition}`
 }
 
-/**
- * Splits the options, and validates the `run` options before the group is joined.
- * Errors: INVALID_CONFIG naming the option.
- */
+/** Errors: INVALID_CONFIG for an unknown option. */
 function splitGroupRunOptions<K, V>(
   options: GroupRunOptions<K, V>,
 ): { readonly subscribe: SubscribeOptions; readonly run: RunOptions<K, V> } {
-  checkOptions('consumer.run', options, { ...SUBSCRIBE_OPTIONS, ...RUN_OPTIONS })
-  const isRunOption = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(RUN_OPTIONS, name)
+  checkOptions('consumer.run', options, { ...SUBSCRIBE_OPTIONS, ...RUN_OPTIONS, ...STATEFUL_RUN_OPTIONS })
+  const isRunOption = ([name]: readonly [string, unknown]): boolean => !Object.hasOwn(SUBSCRIBE_OPTIONS, name)
   const entries = Object.entries(options)
   const subscribe = Object.fromEntries(entries.filter((entry) => !isRunOption(entry))) as unknown as SubscribeOptions
   const run = Object.fromEntries(entries.filter(isRunOption)) as unknown as RunOptions<K, V>
-  resolveRunOptions(run)
   return { subscribe, run }
 }

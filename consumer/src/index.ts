@@ -21,6 +21,7 @@ export type { TopicPartition } from '@stratalog/proto'
 export { DEAD_LETTER_HEADERS } from '@stratalog/proto'
 export type { RecordHeader } from '@stratalog/proto/records'
 export type { AssignedPartition } from './base-subscription.ts'
+export type { StatefulSubscribeOptions } from './consumer.ts'
 export { type AssignCallOptions, type Consumer, createConsumer } from './consumer.ts'
 export type { ConsumerBatch } from './consumer-batch.ts'
 export type { ConsumerRecord } from './consumer-record.ts'
@@ -45,6 +46,15 @@ export type {
   TransactionalRunOptions,
   TransactionSource,
 } from './group/run/run-options.ts'
+export type {
+  ClosedWindow,
+  RunSourceOptions,
+  StateContext,
+  StatefulRunOptions,
+  StateOptions,
+  WindowOptions,
+} from './group/state/state-options.ts'
+export type { State } from './group/state/state-store.ts'
 export type { GroupStart, PositionControl, SubscribeOptions } from './group/subscribe-options.ts'
 export type { JobError } from './handler-error.ts'
 export type { Isolation } from './isolation.ts'
@@ -56,6 +66,7 @@ export type {
   Instant,
   OffsetsByPartition,
   PartitionAssignment,
+  PauseSelection,
   Position,
   StartPosition,
 } from './positions.ts'
@@ -172,6 +183,5 @@ export type { CatalogOptions } from './tables/catalog/catalog-options.ts'
 export { runTableWriter } from './tables/writer/run-writer.ts'
 export type { TableCommitEvent, TableEvent } from './tables/writer/table-events.ts'
 export type { TableWriterOptions } from './tables/writer/writer-options.ts'
-
 export { type KeyChange, type KeyWatch, watch } from './watch/key-watch.ts'
 export type { WatchOptions } from './watch/watch-options.ts'

@@ -25,6 +25,12 @@ export type StartPosition = Position | { readonly offsets: OffsetsByPartition }
 export type EndPosition =
   'end' | { readonly offset: number } | { readonly timestamp: Instant } | { readonly offsets: OffsetsByPartition }
 
+/** A partition, or all partitions of a topic. */
+export interface PauseSelection {
+  readonly topic: string
+  readonly partition?: number | undefined
+}
+
 /** A partition to read. If `offset` is set, it takes precedence over `from`. */
 export interface PartitionAssignment extends TopicPartition {
   readonly offset?: number | undefined

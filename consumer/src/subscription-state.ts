@@ -77,6 +77,8 @@ export class SubscriptionState {
   readonly #partitions: PartitionState[] = []
   readonly #byHandle = new Map<number, PartitionState>()
   readonly #outbox: CommandOutbox
+  /** Whether new partitions start paused, by topic; null stands for all other topics. */
+  readonly #defaultPauses = new Map<string | null, boolean>()
   #nextHandle = 1
   /** Number of partitions that share `prefetchBytesMax`. */
   #sharingCount = 0
@@ -107,6 +109,7 @@ export class SubscriptionState {
   /** Adds a partition. It starts as detached, or as complete if its range is empty. */
   add(start: PartitionStart): PartitionState {
     const partition = new PartitionState(start)
+    partition.paused = this.#defaultPauses.get(start.topic) ?? this.#defaultPauses.get(null) ?? false
     if (partition.hasFetchedAll) partition.phase = 'complete'
     this.#partitions.push(partition)
     this.#updateSharingCount(partition)
@@ -304,6 +307,13 @@ export class SubscriptionState {
   /** Stops granting credit and delivering until `resume`. Buffered data is kept. */
   pause(partition: PartitionState): void {
     partition.paused = true
+  }
+
+  /** Sets whether the new partitions of a topic, or of all topics for null, start paused. Returns the current ones. */
+  setDefaultPause(topic: string | null, isPaused: boolean): PartitionState[] {
+    if (topic === null) this.#defaultPauses.clear()
+    this.#defaultPauses.set(topic, isPaused)
+    return this.#partitions.filter((partition) => topic === null || partition.topic === topic)
   }
 
   resume(partition: PartitionState): void {

@@ -67,6 +67,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'site-histories', depth: 10, files: ['sites/state-kinds'] },
   { name: 'run-model', depth: 50, files: ['group/run-model'] },
+  { name: 'state-model', depth: 30, files: ['state/state-model'] },
   { name: 'ageing', depth: 10, files: ['ageing/ageing', 'ageing/lost-histories', 'ageing/kafka-clients'] },
   { name: 'key-linearizability', depth: 1, files: ['chaos/test/keys'] },
   { name: 'ageing-mutants', depth: 2, files: ['ageing/mutants'] },

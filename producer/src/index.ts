@@ -48,9 +48,10 @@ export type { SendOptions } from './send-options.ts'
 export { isSendTraced, type SendTrace, TracedRecord } from './send-tracing.ts'
 export type { Outputs } from './transactions/handler-outputs.ts'
 export type { JobSource, OffsetSource, TransactionOffsets } from './transactions/offset-source.ts'
+export type { RecordSender, SerializingProducer } from './transactions/record-sender.ts'
 export type { Transaction } from './transactions/transaction.ts'
 export { type TransactionOutcome, TransactionOutcomeError } from './transactions/transaction-errors.ts'
-export type { SeriesInput, SeriesOptions, TransactionSeries } from './transactions/transaction-series.ts'
+export type { SeriesInput, SeriesOptions, SeriesRecord, TransactionSeries } from './transactions/transaction-series.ts'
 export type { TransactionOptions } from './transactions/transactions.ts'
 
 /**

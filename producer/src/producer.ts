@@ -45,6 +45,7 @@ import { isSendTraced, TracedBulkSend, TracedRecord, traceSend } from './send-tr
 import { Sender } from './sender.ts'
 import type { PreparedRecord, TopicBuffer } from './topic-buffer.ts'
 import { TopicRegistry } from './topic-registry.ts'
+import { PREPARE_BY_PRODUCER } from './transactions/record-sender.ts'
 import type { Transaction } from './transactions/transaction.ts'
 import { openTransactions, type TransactionOptions, type Transactions } from './transactions/transactions.ts'
 
@@ -101,6 +102,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const { signal } = this.#closed
     setMaxListeners(0, signal)
     this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.toSystemTime(nowMs), { client, signal })
+    PREPARE_BY_PRODUCER.set(this, (record: ProducerRecord<K, V>) => this.#preparer.prepare(record, environment.now()))
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
     this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.bufferedBytesMax)
     const completer = new BatchCompleter(this.#memory, this.#drainRate, this.#enqueued, this.#onError)

@@ -98,6 +98,7 @@ export type NoticeCode =
   | 'TOMBSTONES_MISSED'
   | 'TOPIC_MISSING'
   | 'WATCH_INTERRUPTED'
+  | 'WINDOWS_WAITING'
 
 /** Omissions of backups; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type OmissionCode =

@@ -458,6 +458,12 @@ export const ERRORS = {
     text: 'The Iceberg catalog of `table.catalog` has refused a request.',
     whatToDo:
       "Check the writer's catalog URL and credentials, and that the catalog can read and write the table's location." },
+  STATE_MISMATCH: { code: 1136, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
+    text: "The state topic of a run does not match the group's offsets or the run's options, so the results would be wrong.",
+    whatToDo: 'Follow the hint, which says how to continue or to compute the state again.' },
+  STATE_TOO_LARGE: { code: 1137, scope: 'client', grpcStatus: 'RESOURCE_EXHAUSTED', retriable: false,
+    text: 'The state of a member exceeds its memory limit. No committed state is lost.',
+    whatToDo: 'Raise `state.bytesMax`, add members, or delete keys that are no longer needed.' },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

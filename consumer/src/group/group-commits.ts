@@ -265,8 +265,8 @@ export class GroupCommits {
   }
 }
 
-export function commitOf({ topicPartition }: GroupPartition, position: CommitPosition): PartitionCommit {
-  return { ...topicPartition, ...position, topicPartition }
+export function commitOf({ topicPartition, metadata }: GroupPartition, position: CommitPosition): PartitionCommit {
+  return { ...topicPartition, ...position, topicPartition, ...(metadata !== undefined && { metadata }) }
 }
 
 /**

@@ -33,6 +33,10 @@ export class GroupPartition {
    * process). The range is sent with every commit, so that the next owner knows it after a crash.
    */
   suspectRange: CrashRange | null = null
+  /** The checkpoint of its state (state/checkpoint.ts), which every commit repeats. */
+  metadata: string | undefined
+  /** Set while a run uses its state. Its revocation waits for this. */
+  hold: Promise<void> | null = null
   /** Whether `onAssigned` has been called for the partition. */
   wasOnAssignedCalled = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
@@ -81,6 +85,7 @@ export class GroupPartition {
 
   /** Resolves when none of its records is being processed. */
   async whenIdle(): Promise<void> {
+    await this.hold
     while ((this.tracker?.processing.size ?? 0) > 0) await this.#processingEnded.wait()
   }
 

@@ -23,14 +23,25 @@ import type { EmitEvent, GroupSubscriptionEvents } from '../subscription-events.
 import { UnreadReporter } from '../unread-watch.ts'
 import { type CommitOutcome, type Committable, isUnknownTopic, toCommit } from './group-commits.ts'
 import { GroupSession } from './group-session.ts'
-import { RecordRunner } from './run/record-runner.ts'
+import { RecordRunner, type RunnerContext } from './run/record-runner.ts'
 import { type RunOptions, resolveRunOptions, type TransactionalRunOptions } from './run/run-options.ts'
+import {
+  type AnyStatefulOptions,
+  isStateful,
+  resolveStateOptions,
+  type StatefulRunOptions,
+  type StateSettings,
+} from './state/state-options.ts'
+import { StateRunner } from './state/state-runner.ts'
+import type { StateTopicOptions } from './state/state-topic.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 import { TopicCheck } from './topic-check.ts'
 import { transactionOffsets } from './transaction-offsets.ts'
 
 export interface GroupSubscriptionSetup<K, V> extends SubscriptionSetup<K, V> {
   readonly subscribe: ResolvedSubscribeOptions
+  /** For restoring state. */
+  readonly assign: StateTopicOptions['assign']
 }
 
 export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V, GroupSubscriptionEvents> {
@@ -40,6 +51,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   readonly #removeAbortListener: () => void
   readonly #topicCheck: TopicCheck
   readonly #runners = new Set<RecordRunner<K, V>>()
+  #stateRunner: StateRunner<K, V> | null = null
   readonly #unreadPartitionsNotice: UnreadReporter
   /** The group events are a superset of the base subscription's. */
   readonly #emit = this.emitLater as EmitEvent<GroupSubscriptionEvents>
@@ -75,8 +87,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       control: {
         seek: (...args) => this.seek(...args),
         position: (partition) => this.position(partition),
-        pause: (partition) => this.pause(partition),
-        resume: (partition) => this.resume(partition),
+        pause: (...selection) => this.pause(...selection),
+        resume: (...selection) => this.resume(...selection),
       },
       hasReadyRecords: (state) => this.delivery.cursor(state).isAvailable,
       hasReader: () => this.delivery.readerCount > 0 || this.#partitionWaiterCount > 0,
@@ -91,7 +103,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       client,
       group: subscribe.group,
       partitions: () => this.assignment,
-      isBusy: () => session.isProcessing,
+      isBusy: () => session.isProcessing || this.#stateRunner !== null,
       maxProcessingTimeMs: subscribe.maxProcessingTimeMs,
     })
     this.#observer = {
@@ -181,27 +193,56 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * CANCELLED if the signal aborts; any error that `records` throws.
    *
    * If `transactions` is set to a producer, the handler receives `tx`. Records sent with it are committed atomically
-   * with the input record's offset.
+   * with the input record's offset. So is the handler's `state`, if that option is set; see docs/state.md.
    */
+  run<S, OutKey, OutValue>(options: StatefulRunOptions<K, V, S, OutKey, OutValue>): Promise<void>
   run<OutKey, OutValue>(options: TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: RunOptions<K, V>): Promise<void>
-  run(options: RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown>): Promise<void> {
+  run(
+    options: RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown> | AnyStatefulOptions<K, V>,
+  ): Promise<void> {
+    if (isStateful<K, V>(options)) return this.runWithState(resolveStateOptions(this.group, options))
+    this.#assertNoStatefulRun()
     const run = resolveRunOptions(options)
     // Without `autoCommit` the limit is off, because poison records are detected by means of commits.
     const maxDeliveries = this.#setup.subscribe.autoCommit ? run.maxDeliveries : 0
     const runner = new RecordRunner<K, V>(
       { ...run, maxDeliveries },
-      {
-        session: this.#session,
-        subscriptionState: this.core,
-        scope: this,
-        sourceFor: (observer) => this.sourceFor(observer),
-        onPoisoned: (event) => this.#emit('poisoned', event),
-        endSubscription: (error) => this.end(error),
-      },
+      { ...this.#runContext, subscriptionState: this.core, sourceFor: (observer) => this.sourceFor(observer) },
     )
     this.#runners.add(runner)
     return runInBackground(() => runner.run()).finally(() => this.#runners.delete(runner))
+  }
+
+  /** Internal: `run` with state. */
+  runWithState(settings: StateSettings<K, V>): Promise<void> {
+    this.#assertNoStatefulRun()
+    if (this.#runners.size + this.delivery.readerCount > 0)
+      throw invalidRequestError('a run with state must be the only reader of its subscription')
+    const runner = new StateRunner(settings, {
+      ...this.#runContext,
+      assign: this.#setup.assign,
+      failure: () => this.#failure,
+      batchesOf: (state, observer, signal) =>
+        new PartitionStream(this.delivery, this.delivery.cursor(state), { signal }, () => observer).batches(),
+    })
+    this.#stateRunner = runner
+    return runInBackground(() => runner.run()).finally(() => {
+      this.#stateRunner = null
+    })
+  }
+
+  get #runContext(): Pick<RunnerContext<K, V>, 'session' | 'scope' | 'onPoisoned' | 'endSubscription'> {
+    return {
+      session: this.#session,
+      scope: this,
+      onPoisoned: (event) => this.#emit('poisoned', event),
+      endSubscription: (error) => this.end(error),
+    }
+  }
+
+  #assertNoStatefulRun(): void {
+    if (this.#stateRunner !== null) throw invalidRequestError('a run with state is reading this subscription')
   }
 
   /**
@@ -301,6 +342,16 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
 
   protected override onPauseChanged(partition: PartitionState): void {
     for (const runner of this.#runners) runner.onPauseChanged(partition)
+    this.#stateRunner?.onPauseChanged()
+  }
+
+  protected override mayBeAssigned(topic: string): boolean {
+    const { topics, topicPattern } = this.#setup.subscribe
+    return topicPattern !== '' || topics.includes(topic)
+  }
+
+  protected override assertMaySeek(partition: PartitionState): void {
+    this.#stateRunner?.assertMaySeek(partition)
   }
 
   protected override onSeekBegun(partition: PartitionState): void {

@@ -21,6 +21,7 @@ import type { GroupPartition } from './group-partition.ts'
 import { byTopic, type MemberDriver } from './member-driver.ts'
 import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition } from './offset-tracker.ts'
+import { CHECKPOINT_PREFIX } from './state/checkpoint.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
 /**
@@ -176,6 +177,7 @@ export class StartOffsets {
           withoutOffset.push(partition)
         } else {
           partition.inheritedCrashRange = result.interruption
+          if (result.metadata.startsWith(CHECKPOINT_PREFIX)) partition.metadata = result.metadata
           const start = { offset: result.offset, leaderEpoch: result.leaderEpoch ?? -1 }
           located.push({ partition, start, committed: start, planned: null, error: null })
         }

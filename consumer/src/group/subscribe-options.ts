@@ -12,6 +12,7 @@ import type { Resolved } from '../options.ts'
 import {
   type Instant,
   invalidRequestError,
+  type PauseSelection,
   type Position,
   type ResolvedPosition,
   resolvePosition,
@@ -27,8 +28,8 @@ export type GroupStart = 'earliest' | 'latest' | 'committed' | { readonly timest
 export interface PositionControl {
   seek(topicPartition: TopicPartition, position: Position): Promise<void>
   position(topicPartition: TopicPartition): number
-  pause(topicPartition: TopicPartition): void
-  resume(topicPartition: TopicPartition): void
+  pause(selection?: PauseSelection): void
+  resume(selection?: PauseSelection): void
 }
 
 export interface SubscribeOptions {

@@ -105,7 +105,7 @@ function ambiguousCommitError(): StratalogError {
 }
 
 /** Wraps offsets so that a transaction can stage them. `onCommitted` is called once, after the commit. */
-function stagedOffsets<K, V>(
+export function stagedOffsets<K, V>(
   { commits, member }: GroupSession<K, V>,
   offsets: ReadonlyMap<GroupPartition, PartitionCommit>,
   onCommitted: () => void,

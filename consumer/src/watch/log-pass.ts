@@ -4,6 +4,7 @@ import { createConsumer } from '../consumer.ts'
 import type { ConsumerRecord } from '../consumer-record.ts'
 import { hasKeySchemaVersions, hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
 import { registrySchemas } from '../replay/schemas/source-schemas.ts'
+import { settledOffsets } from '../settled-offsets.ts'
 import type { Subscription } from '../subscription.ts'
 import { type KeyEntry, KeyMap, keyIdOf } from './key-map.ts'
 import type { WatchSettings } from './watch-options.ts'
@@ -13,7 +14,6 @@ export type EntryListener<K> = (id: string, key: K, wasPresent: boolean) => void
 
 /** Skipping batches without records wakes no reader, so the positions are polled. */
 const POSITION_POLL_MS = 5
-const TRANSACTION_POLL_MS = 50
 
 export class LogPass<K, V> {
   readonly map: KeyMap<K, V>
@@ -67,7 +67,7 @@ export class LogPass<K, V> {
   /** Resolves when the map reflects everything that was committed, or deleted by retention, before the call. */
   async catchUp(signal: AbortSignal): Promise<void> {
     const { topic } = this.#settings
-    const { admin, metadata } = this.#client
+    const { metadata } = this.#client
     const subscription = this.#subscription!
     const { assignment } = subscription
     await metadata.refresh([topic], { signal })
@@ -75,19 +75,8 @@ export class LogPass<K, V> {
     if (!this.#topicId?.equals(topicId) || partitions.length !== assignment.length) {
       throw this.#outdate('the topic was created again, or has new partitions')
     }
-    const queries = assignment.map(({ partition }) => ({ topic, partition, position: 'latest' as const }))
-    let ends = await admin.listOffsets(queries, { signal })
-    // An open transaction hides the committed records that follow its first one.
-    const committedEnds = ends.map(({ highWatermark }) => highWatermark)
-    while (
-      ends.some(({ error, lastStableOffset = Infinity }, index) => !error && lastStableOffset < committedEnds[index]!)
-    ) {
-      await delay(TRANSACTION_POLL_MS, signal)
-      throwIfAborted(this.signal)
-      ends = await admin.listOffsets(queries, { signal })
-    }
-    for (const [index, { error, partition, visibleEnd, highWatermark }] of ends.entries()) {
-      if (error !== null) throw error
+    const ends = await settledOffsets(this.#client, assignment, signal)
+    for (const [index, { partition, visibleEnd, highWatermark }] of ends.entries()) {
       if (assignment[index]!.position > highWatermark) throw this.#outdate('the log was truncated')
       await this.#until(() => subscription.position({ topic, partition }) >= visibleEnd, signal)
     }

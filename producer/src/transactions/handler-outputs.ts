@@ -12,16 +12,15 @@ import type { RecordPreparer } from '../record-preparer.ts'
 import { isSendTraced, traceSend } from '../send-tracing.ts'
 import { chosenPartition, type PreparedRecord } from '../topic-buffer.ts'
 import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
+import { type Prepare, type RecordSender, type SerializingProducer, senderVia } from './record-sender.ts'
 import { lookUpTopic, type TopicLookupContext } from './topic-lookup.ts'
 
 /** The interface through which a handler sends its output records. */
-export interface Outputs<K = Bytes, V = Bytes> {
-  /**
-   * Resolves when the record is accepted, which is immediate if its topic is known.
-   * Errors: the same as for `producer.send`; INVALID_REQUEST after the handler has returned.
-   */
-  send(record: ProducerRecord<K, V>): Promise<void>
-  sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
+export interface Outputs<K = Bytes, V = Bytes> extends RecordSender<K, V> {
+  /** The size of the accepted records. */
+  readonly bytes: number
+  /** Returns a sender that adds records to this transaction with the serializers and partitioner of another producer. */
+  via<OtherK, OtherV>(producer: SerializingProducer<OtherK, OtherV>): RecordSender<OtherK, OtherV>
   /** Sends raw bytes, bypassing the producer's serializers. */
   sendPlain(topic: string, record: PlainRecord): Promise<void>
   /**
@@ -51,13 +50,16 @@ const NOT_A_LIST_MESSAGE = 'sendBatch takes a list of records'
 
 export class HandlerOutputs<K, V> implements Outputs<K, V> {
   readonly #context: OutputsContext<K, V>
+  readonly #header: (() => RecordHeaderInput) | undefined
   readonly #records: OutputRecord[] = []
   #bytes = 0
   #phase: 'open' | 'returned' | 'dropped' = 'open'
   readonly #calls = new CallOrder()
 
-  constructor(context: OutputsContext<K, V>) {
+  /** @param header returns a header that `send` sets on each record. */
+  constructor(context: OutputsContext<K, V>, header?: () => RecordHeaderInput) {
     this.#context = context
+    this.#header = header
   }
 
   get records(): readonly OutputRecord[] {
@@ -69,7 +71,17 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
   }
 
   send(record: ProducerRecord<K, V>): Promise<void> {
-    const accepted = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
+    return this.#traced(record, (each) => this.#context.preparer.prepare(each, this.#context.environment.now()))
+  }
+
+  via<OtherK, OtherV>(producer: SerializingProducer<OtherK, OtherV>): RecordSender<OtherK, OtherV> {
+    return senderVia(producer, (record, prepare) => this.#traced(record, prepare))
+  }
+
+  #traced<A, B>(record: ProducerRecord<A, B>, prepare: Prepare<A, B>): Promise<void> {
+    const accepted = isSendTraced()
+      ? traceSend(record, (traced) => this.#send(traced, prepare))
+      : this.#send(record, prepare)
     return this.#withRejectionHandled(accepted)
   }
 
@@ -79,15 +91,9 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
     return this.#withRejectionHandled(Promise.all(records.map((record) => this.send(record))).then(() => {}))
   }
 
-  sendPlain(topic: string, { key = null, value, headers, timestamp }: PlainRecord): Promise<void> {
-    const nowMs = this.#context.environment.now()
-    const keyLength = fieldLength(key)
-    const valueLength = fieldLength(value)
-    const recordBytes = estimateMeasuredBytes(keyLength, valueLength, headers)
-    const partitioning = { partition: null, partitioner: null }
-    const times: Pick<PreparedRecord, 'timestamp' | 'acceptedMs'> = { timestamp: timestamp ?? nowMs, acceptedMs: nowMs }
+  sendPlain(topic: string, record: PlainRecord): Promise<void> {
     return this.#withRejectionHandled(
-      this.#acceptCopy(topic, { key, value, keyLength, valueLength, headers, recordBytes, ...partitioning, ...times }),
+      this.#acceptCopy(topic, preparePlain(record, null, this.#context.environment.now())),
     )
   }
 
@@ -111,11 +117,12 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
     return call
   }
 
-  #send(record: ProducerRecord<K, V>): Promise<void> {
+  #send<A, B>(record: ProducerRecord<A, B>, prepare: Prepare<A, B>): Promise<void> {
     try {
       this.#checkOpen()
-      const { preparer, environment } = this.#context
-      return this.#acceptCopy(record.topic, preparer.prepare(record, environment.now()))
+      const prepared = prepare(record)
+      if (this.#header !== undefined) setHeader(prepared, this.#header())
+      return this.#acceptCopy(record.topic, prepared)
     } catch (error) {
       return this.#rejectCall(error)
     }
@@ -174,6 +181,35 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
     this.#bytes += recordBytes
     onBytesChanged(recordBytes)
   }
+}
+
+export function preparePlain(
+  { key = null, value, headers, timestamp }: PlainRecord,
+  partition: number | null,
+  nowMs: number,
+): PreparedRecord {
+  const [keyLength, valueLength] = [fieldLength(key), fieldLength(value)]
+  const recordBytes = estimateMeasuredBytes(keyLength, valueLength, headers)
+  return {
+    key,
+    value,
+    keyLength,
+    valueLength,
+    headers,
+    recordBytes,
+    partition,
+    partitioner: null,
+    timestamp: timestamp ?? nowMs,
+    acceptedMs: nowMs,
+  }
+}
+
+function setHeader(record: PreparedRecord, header: RecordHeaderInput): void {
+  const { keyLength, valueLength, headers } = record
+  record.headers = [...(headers?.filter(({ key }) => key !== header.key) ?? []), header]
+  record.recordBytes +=
+    estimateMeasuredBytes(keyLength, valueLength, record.headers) -
+    estimateMeasuredBytes(keyLength, valueLength, headers)
 }
 
 function copyOf(record: PreparedRecord): PreparedRecord {

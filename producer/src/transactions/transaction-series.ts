@@ -14,9 +14,16 @@
  * Invariant: one transaction is in progress at a time. Its inputs are settled or retried once its outcome is certain.
  * Memory: one entry per unsettled input, plus the outputs, which `isFull` limits.
  */
-import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
-import { asStratalogError, type ErrorName, StratalogError } from '@stratalog/proto'
-import { HandlerOutputs, type OutputRecord, type Outputs, type OutputsContext } from './handler-outputs.ts'
+import { type BackoffOptions, backoffDelayMs, type PlainRecord } from '@stratalog/client'
+import { asStratalogError, type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
+import type { RecordHeaderInput } from '@stratalog/proto/records'
+import {
+  HandlerOutputs,
+  type OutputRecord,
+  type Outputs,
+  type OutputsContext,
+  preparePlain,
+} from './handler-outputs.ts'
 import type { TransactionOffsets } from './offset-source.ts'
 import { SeriesLane } from './series-lane.ts'
 import { TransactionOutcomeError } from './transaction-errors.ts'
@@ -46,10 +53,10 @@ export interface TransactionSeries<K, V, Item> {
 export interface SeriesInput<K, V> {
   /** Number of calls of `attempt`. */
   readonly attemptCount: number
-  /** Starts a new attempt of the handler, and discards the outputs of the previous one. */
-  attempt(): Outputs<K, V>
-  /** Marks the outputs of the last attempt as ready to commit. */
-  finish(): void
+  /** Starts a new attempt of the handler, and discards the outputs of the previous one. `header` is set on each. */
+  attempt(header?: () => RecordHeaderInput): Outputs<K, V>
+  /** Marks the outputs of the last attempt as ready to commit. `heldBytes` is further memory that waits for the commit. */
+  finish(heldBytes?: number): void
   /** Gives up the input, leaving it to another consumer. */
   drop(): void
   /**
@@ -59,9 +66,13 @@ export interface SeriesInput<K, V> {
   settled(): Promise<void>
 }
 
+export interface SeriesRecord extends PlainRecord, TopicPartition {}
+
 export interface SeriesOptions<Item> {
   /** Returns the offsets that commit these inputs, which are in order within each lane. */
   readonly offsetsOf: (items: readonly Item[]) => TransactionOffsets
+  /** Returns further records for the transaction of these inputs. */
+  readonly recordsOf?: (items: readonly Item[]) => readonly SeriesRecord[]
   /** Called for an input that will not be committed. */
   readonly onDropped: (item: Item) => void
   /**
@@ -113,6 +124,7 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
   readonly sequence: number
   state: 'open' | 'finished' | 'settled' = 'open'
   attemptCount = 0
+  heldBytes = 0
   outputs: HandlerOutputs<K, V> | null = null
   readonly #series: TransactionSeriesImpl<K, V, Item>
   readonly #settleWaiters: (() => void)[] = []
@@ -133,15 +145,18 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
     return this.state === 'finished'
   }
 
-  attempt(): Outputs<K, V> {
+  attempt(header?: () => RecordHeaderInput): Outputs<K, V> {
     this.attemptCount++
     this.outputs?.drop()
-    this.outputs = this.#series.newOutputs()
+    this.outputs = this.#series.newOutputs(header)
     return this.outputs
   }
 
-  finish(): void {
-    if (this.state === 'open') this.#series.markFinished(this)
+  finish(heldBytes = 0): void {
+    if (this.state !== 'open') return
+    this.heldBytes += heldBytes
+    this.#series.account(heldBytes)
+    this.#series.markFinished(this)
   }
 
   drop(): void {
@@ -156,6 +171,7 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
 
   settle(): void {
     this.state = 'settled'
+    this.#series.account(-this.heldBytes)
     this.outputs?.drop()
     this.outputs = null
     for (const resolve of this.#settleWaiters) resolve()
@@ -192,10 +208,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
     this.#context = context
     this.#options = options
     this.#waitingBytesMax = Math.min(WAITING_BYTES_MAX, context.bytesMax / 2)
-    const account = (bytes: number): void => {
-      this.#waitingBytes += bytes
-    }
-    this.#outputsContext = { ...context, signal: options.signal, onBytesChanged: account }
+    this.#outputsContext = { ...context, signal: options.signal, onBytesChanged: (bytes) => this.account(bytes) }
   }
 
   get isFull(): boolean {
@@ -209,11 +222,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
   }
 
   add(lane: object, item: Item): SeriesInput<K, V> {
-    let inputs = this.#lanesByKey.get(lane)
-    if (inputs === undefined) {
-      inputs = new SeriesLane()
-      this.#lanesByKey.set(lane, inputs)
-    }
+    const inputs = this.#laneOf(lane)
     const input = new Input(this, item, inputs, this.#nextNumber++)
     inputs.add(input)
     this.#lanes.add(inputs)
@@ -222,8 +231,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
   }
 
   lose(lane: object): void {
-    const inputs = this.#lanesByKey.get(lane)
-    if (inputs !== undefined) this.#drop(inputs.excludeAll())
+    this.#drop(this.#laneOf(lane).excludeAll())
   }
 
   async end(timeoutMs: number): Promise<void> {
@@ -237,9 +245,14 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
     cancel()
   }
 
+  /** Adds to the memory that waits for a transaction. Called by Input. */
+  account(bytes: number): void {
+    this.#waitingBytes += bytes
+  }
+
   /** Creates the output buffer for one handler attempt. Called by Input. */
-  newOutputs(): HandlerOutputs<K, V> {
-    return new HandlerOutputs(this.#outputsContext)
+  newOutputs(header?: () => RecordHeaderInput): HandlerOutputs<K, V> {
+    return new HandlerOutputs(this.#outputsContext, header)
   }
 
   /** Starts the next transaction without waiting for the interval. Called by Input. */
@@ -263,6 +276,10 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
   /** Drops an input and the later inputs of its lane. Called by Input. */
   abandon(input: Input<K, V, Item>): void {
     this.#drop([input, ...input.lane.excludeFrom(input.sequence)])
+  }
+
+  #laneOf(key: object): SeriesLane<Input<K, V, Item>> {
+    return this.#lanesByKey.getOrInsertComputed(key, () => new SeriesLane())
   }
 
   #drop(inputs: readonly Input<K, V, Item>[]): void {
@@ -334,7 +351,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
       this.#lanes.delete(lane)
       this.#lanes.add(lane)
       for (let input = lane.peek(); input !== undefined; input = lane.peek()) {
-        bytes += input.outputs?.bytes ?? 0
+        bytes += input.heldBytes + (input.outputs?.bytes ?? 0)
         if (taken.length > 0 && (taken.length >= this.#inputCountMax || bytes > this.#waitingBytesMax / 2)) return taken
         lane.take()
         taken.push(input)
@@ -352,8 +369,12 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
     const { commit, environment } = this.#context
     let error: StratalogError
     try {
-      const offsets = this.#options.offsetsOf(inputs.map(({ item }) => item))
+      const items = inputs.map(({ item }) => item)
+      const offsets = this.#options.offsetsOf(items)
       const records = inputs.flatMap(({ outputs }) => outputs?.records ?? [])
+      const nowMs = environment.now()
+      for (const record of this.#options.recordsOf?.(items) ?? [])
+        records.push({ topic: record.topic, record: preparePlain(record, record.partition, nowMs) })
       await commit(records, offsets, this.#abortController.signal)
       return null
     } catch (thrown) {

@@ -43,6 +43,7 @@ import type { TransactionIdentity } from './coordinator-calls.ts'
 import type { OutputRecord } from './handler-outputs.ts'
 import type { IdentityPool } from './identity-pool.ts'
 import type { JobSource, OffsetSource, TransactionOffsets } from './offset-source.ts'
+import { type Prepare, type RecordSender, type SerializingProducer, senderVia } from './record-sender.ts'
 import { lookUpTopic, type TopicLookupContext } from './topic-lookup.ts'
 import { abortedByClusterError, notCommittedError } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
@@ -108,14 +109,9 @@ class HeldRecords {
 }
 
 /** The argument of the `producer.transaction` callback. Every call must start before the callback returns. */
-export interface Transaction<K = Bytes, V = Bytes> {
-  /**
-   * Adds a record to the transaction. Resolves when it is accepted, which is immediate for the first 16 MiB. If any
-   * call fails, nothing is committed.
-   * Errors: the same as for `producer.send`; TRANSACTION_ABORTED; INVALID_REQUEST after the callback has returned.
-   */
-  send(record: ProducerRecord<K, V>): Promise<void>
-  sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
+export interface Transaction<K = Bytes, V = Bytes> extends RecordSender<K, V> {
+  /** Returns a sender that adds records to this transaction with the serializers and partitioner of another producer. */
+  via<OtherK, OtherV>(producer: SerializingProducer<OtherK, OtherV>): RecordSender<OtherK, OtherV>
   /**
    * Commits the offsets that the subscription has processed so far, atomically with the records.
    *
@@ -178,6 +174,8 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   #hasReturned = false
   /** Keeps the calls of this transaction's methods in order, and records the first failure. */
   readonly #calls = new CallOrder()
+  readonly #prepare: Prepare<K, V> = (record) =>
+    this.#context.preparer.prepare(record, this.#context.writers.environment.now())
 
   constructor(context: TransactionContext<K, V>, timeoutMs: number) {
     this.#context = context
@@ -237,7 +235,17 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   send(record: ProducerRecord<K, V>): Promise<void> {
-    const accepted = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
+    return this.#traced(record, this.#prepare)
+  }
+
+  via<OtherK, OtherV>(producer: SerializingProducer<OtherK, OtherV>): RecordSender<OtherK, OtherV> {
+    return senderVia(producer, (record, prepare) => this.#traced(record, prepare))
+  }
+
+  #traced<A, B>(record: ProducerRecord<A, B>, prepare: Prepare<A, B>): Promise<void> {
+    const accepted = isSendTraced()
+      ? traceSend(record, (traced) => this.#send(traced, prepare))
+      : this.#send(record, prepare)
     return accepted === ACCEPTED ? accepted : this.#withRejectionHandled(accepted)
   }
 
@@ -298,11 +306,12 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return call
   }
 
-  #send(record: ProducerRecord<K, V>): Promise<void> {
+  #send<A, B>(record: ProducerRecord<A, B>, prepare: Prepare<A, B>): Promise<void> {
     try {
       this.#checkOpen('send')
-      const { preparer, writers } = this.#context
-      return this.#append(record.topic, preparer.prepare(record, writers.environment.now()))
+      const prepared = prepare(record)
+      prepared.acceptedMs = this.#context.writers.environment.now()
+      return this.#append(record.topic, prepared)
     } catch (error) {
       return this.#rejectCall(error)
     }

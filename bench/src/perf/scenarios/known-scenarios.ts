@@ -13,6 +13,7 @@ import { processesScenario } from './processes.ts'
 import { queuesScenario } from './queues.ts'
 import type { Scenario } from './scenario.ts'
 import { soakScenario } from './soak.ts'
+import { streamProcessingScenario } from './stream-processing.ts'
 import { tableFreshnessScenario } from './table-freshness.ts'
 import { throughputScenario } from './throughput.ts'
 import { tieredWritesScenario } from './tiering.ts'
@@ -28,6 +29,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   failover: failoverScenario,
   features: featuresScenario,
   queues: queuesScenario,
+  'stream-processing': streamProcessingScenario,
   'kafka-import': kafkaImportScenario,
   'key-calls': keyCallsScenario,
   'key-neighbours': keyNeighboursScenario,

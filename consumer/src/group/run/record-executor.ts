@@ -13,7 +13,8 @@ import { choosePolicy, type FinalPolicy, isRetriable } from './error-policy.ts'
 import { callHandler } from './process-tracing.ts'
 import type { RecordOutputs } from './record-series.ts'
 import type { RecordTask } from './record-task.ts'
-import type { ResolvedRunOptions } from './run-options.ts'
+import type { HandlerContext, RecordHandler, ResolvedRunOptions } from './run-options.ts'
+import { pathOf, sourceHeader } from './source-header.ts'
 
 export interface ExecutorContext<K, V> {
   readonly session: GroupSession<K, V>
@@ -24,6 +25,14 @@ export interface ExecutorContext<K, V> {
   /** Ends the run with this error. */
   readonly stop: (error: unknown) => void
   readonly onPoisoned: (event: PoisonedEvent) => void
+}
+
+/** What the error policy needs of a task. */
+export type FailedTask<K, V> = Omit<
+  RecordTask<K, V>,
+  'window' | 'outputs' | 'crashCount' | 'onProcessingEnded' | 'isBeforeSeek'
+> & {
+  readonly outputs: Pick<RecordOutputs, 'attempt'> | null
 }
 
 const RETRY_REPORT_MS = 30_000
@@ -65,7 +74,7 @@ export class RecordExecutor<K, V> {
   onOutputsRejected(task: RecordTask<K, V>, error: StratalogError): void {
     if (!task.wasRejected) {
       task.wasRejected = true
-      void this.#applyErrorPolicy(task, error, task.attemptCount)
+      void this.applyErrorPolicy(task, error, task.attemptCount)
       return
     }
     // The dead letter was rejected too.
@@ -78,41 +87,59 @@ export class RecordExecutor<K, V> {
   }
 
   async #attempt(task: RecordTask<K, V>): Promise<void> {
-    const { maxDeliveries, timeoutMs } = this.#options
+    const { maxDeliveries, handler } = this.#options
     const { record, partition, entry, outputs, crashCount } = task
     if (maxDeliveries > 0 && crashCount >= maxDeliveries) {
-      await this.#applyErrorPolicy(task, deliveriesExceededError(record, crashCount), crashCount)
+      await this.applyErrorPolicy(task, deliveriesExceededError(record, crashCount), crashCount)
       return
     }
     task.attemptCount++
     entry.sinceMs = this.#context.session.stalledHandlers.nowMs
     entry.isStallReported = false
-    const tx = outputs?.attempt() ?? null
+    const tx =
+      outputs?.attempt(() => sourceHeader(pathOf(record.headers), record, this.#context.session.member.group)) ?? null
     try {
-      const running = timeoutMs === 0 ? this.#call(task, tx, partition.lossSignal) : this.#callWithTimeout(task, tx)
+      const [attempt, signal] = [task.attemptCount, partition.lossSignal]
+      const running = this.call(
+        handler,
+        record,
+        partition,
+        tx === null ? { attempt, signal } : ({ attempt, signal, tx } as HandlerContext),
+      )
       if (running !== undefined) await running
       const sending = tx?.end() ?? null
       if (sending !== null) await sending
       task.finish()
     } catch (error) {
-      await this.#applyErrorPolicy(task, error, task.attemptCount)
+      await this.applyErrorPolicy(task, error, task.attemptCount)
     }
   }
 
-  #call(task: RecordTask<K, V>, tx: ReturnType<RecordOutputs['attempt']> | null, signal: AbortSignal): unknown {
-    const { record, attemptCount: attempt } = task
-    const context = tx === null ? { attempt, signal } : { attempt, signal, tx }
-    return callHandler(this.#options.handler, record, context, this.#context.session.member.group)
+  /** Calls a handler, within `timeoutMs` if that is set. */
+  call(
+    handler: RecordHandler<K, V>,
+    record: ConsumerRecord<K, V>,
+    partition: GroupPartition,
+    context: HandlerContext,
+  ): unknown {
+    const { group } = this.#context.session.member
+    if (this.#options.timeoutMs === 0) return callHandler(handler, record, context, group)
+    return this.#callWithTimeout(record, partition, (signal) =>
+      callHandler(handler, record, { ...context, signal }, group),
+    )
   }
 
-  async #callWithTimeout(task: RecordTask<K, V>, tx: ReturnType<RecordOutputs['attempt']> | null): Promise<void> {
-    const { record, partition } = task
+  async #callWithTimeout(
+    record: ConsumerRecord<K, V>,
+    partition: GroupPartition,
+    call: (signal: AbortSignal) => unknown,
+  ): Promise<void> {
     const attempt = new AbortController()
     const text = `the handler of ${describePosition(record)} did not finish within ${this.#options.timeoutMs} ms`
     partition.attempts.add(attempt)
     try {
       await this.#timeouts.call(
-        () => this.#call(task, tx, attempt.signal),
+        () => call(attempt.signal),
         () => errorOf(record, 'HANDLER_TIMED_OUT', text, undefined),
         (error) => attempt.abort(error),
       )
@@ -121,8 +148,8 @@ export class RecordExecutor<K, V> {
     }
   }
 
-  /** Never rejects. */
-  async #applyErrorPolicy(task: RecordTask<K, V>, error: unknown, attempt: number): Promise<void> {
+  /** Afterwards the task is finished or abandoned, or has a `backoffMs`. Never rejects. */
+  async applyErrorPolicy(task: FailedTask<K, V>, error: unknown, attempt: number): Promise<void> {
     const { record, partition, entry } = task
     const { onError } = this.#options
     try {
@@ -162,7 +189,7 @@ export class RecordExecutor<K, V> {
   }
 
   /** Reports a record whose retries hold up its partition for long, and again after each such period. */
-  #reportLongRetry(task: RecordTask<K, V>, error: unknown, backoffMs: number): void {
+  #reportLongRetry(task: FailedTask<K, V>, error: unknown, backoffMs: number): void {
     const { member, options, stalledHandlers } = this.#context.session
     const periodMs = Math.min(RETRY_REPORT_MS, options.maxProcessingTimeMs)
     task.reportDueMs ??= stalledHandlers.nowMs + periodMs
@@ -181,7 +208,7 @@ export class RecordExecutor<K, V> {
 
   /** Rejects if the policy is `fail`, or if the record cannot be put into a dead-letter topic. */
   async #applyFinalPolicy(
-    task: RecordTask<K, V>,
+    task: FailedTask<K, V>,
     final: FinalPolicy<K, V>,
     error: unknown,
     attempts: number,

@@ -23,7 +23,7 @@ export type RecordHandler<K, V> = (record: ConsumerRecord<K, V>, context: Handle
  */
 export type RecordTransaction<OutKey = Bytes, OutValue = Bytes> = Pick<
   Transaction<OutKey, OutValue>,
-  'send' | 'sendBatch'
+  'send' | 'sendBatch' | 'via'
 >
 
 export interface TransactionalContext<OutKey = Bytes, OutValue = Bytes> extends HandlerContext {

@@ -175,8 +175,7 @@ test('added partitions end a run before a key that has moved is handled', async 
 test('a reset to earlier offsets and a deleted state are refused, and both together start again', async () => {
   await using world = await StateWorld.start({ in: 1 })
   const { admin } = world.client
-  const seek = (offset: number) =>
-    admin.resetOffsets('g', { to: { offset } })
+  const seek = (offset: number) => admin.resetOffsets('g', { to: { offset } })
   await world.write('in', [
     ['a', 1],
     ['a', 2],

@@ -16,10 +16,12 @@ const PROGRAMS: Readonly<Record<string, { readonly output: string; readonly runs
   'event-sourced-account.ts': { output: '3 of 10 withdrawals succeeded; 100 cents remain', runsUntilStopped: false },
   'exactly-once.ts': { output: 'invoiced order-1', runsUntilStopped: true },
   'offsets-in-database.ts': { output: 'ann has 900 cents', runsUntilStopped: true },
+  'outbox-relay.ts': { output: 'relayed row 1', runsUntilStopped: true },
   'produce-consume.ts': { output: 'read hello, Edsger', runsUntilStopped: false },
   'queue-children.ts': { output: 'bound a book of 3 pages', runsUntilStopped: false },
   'queue-debounce.ts': { output: 'indexed revision 5; 0 more jobs', runsUntilStopped: false },
   'queue-worker.ts': { output: 'sent to sales@example.org on attempt 2', runsUntilStopped: true },
+  'revenue-per-minute.ts': { output: 'shop-1 took 900 euro cents', runsUntilStopped: true },
 }
 
 test('every example is listed here, and compiles under strict', async () => {

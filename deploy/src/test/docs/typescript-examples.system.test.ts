@@ -87,9 +87,11 @@ test('they run against a broker', async () => {
     ['docs/embedding.md', 1, 'first offset 0'],
     ['docs/embedding.md', 2, 'both are stored'],
     ['docs/keys.md', 0, '0 5'],
-    ['docs/queues.md', 1, 'a book'],
+    ['docs/queues.md', 1, 'a1,b1,a2'],
+    ['docs/queues.md', 2, 'a book'],
     ['docs/serializers.md', 0, 'p-1 900n'],
     ['docs/serializers.md', 1, 'Welcome'],
+    ['docs/state.md', 0, 'shop-1 has 900'],
     ['producer/README.md', 0, 'fsynced'],
     ['consumer/README.md', 0, 'charged order-7 900'],
     ['consumer/README.md', 1, 'departed'],
@@ -102,7 +104,7 @@ test('they run against a broker', async () => {
     if (page === 'proto/client/README.md') await client.admin.deleteTopic('flights')
     const program = new ExampleProgram(directory.path, programsOf(page)[place]!.text, broker.bootstrap, GIVEN)
     await program.waitForOutput(says)
-    if (page === 'consumer/README.md' && place === 0) program.stop()
+    if (['consumer/README.md', 'docs/state.md'].includes(page) && place === 0) program.stop()
     await program.waitForSuccess()
   }
 })

@@ -8,9 +8,9 @@ import { type KafkaNode, nodeProperties, renderProperties } from './node-propert
 
 const KAFKA_VERSION = '4.4.0'
 const LOG4J_VERSION = '2.25.1'
-const CLIENT_PACKAGES = { kafkajs: '2.2.4', '@platformatic/kafka': '2.12.1' }
+const CLIENT_PACKAGES = { kafkajs: '2.2.4', '@platformatic/kafka': '2.20.0' }
 /** The Python client, which bundles librdkafka of the same version. */
-const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
+const PYTHON_PACKAGE = 'confluent-kafka==2.16.2'
 
 /** The class path of Kafka's jars and their dependencies. */
 export const KAFKA_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/libs/*')
@@ -43,6 +43,7 @@ const POM = `<project>
   <version>1</version>
   <dependencies>${[
     dependency('org.apache.kafka', 'kafka_2.13', KAFKA_VERSION),
+    dependency('org.apache.kafka', 'kafka-streams', KAFKA_VERSION),
     dependency('org.apache.kafka', 'kafka-tools', KAFKA_VERSION),
     dependency('org.apache.logging.log4j', 'log4j-slf4j-impl', LOG4J_VERSION),
     dependency('org.apache.logging.log4j', 'log4j-core', LOG4J_VERSION),
@@ -77,7 +78,7 @@ export const kafkaRecipe: Recipe = {
 
 /** Checks that the broker, the Java client, the Node clients and librdkafka are installed. */
 export async function kafkaInstallation(): Promise<Installation> {
-  const hasBroker = existsSync(join(COMPETITORS_DIRECTORY, `kafka/libs/kafka_2.13-${KAFKA_VERSION}.jar`))
+  const hasBroker = existsSync(join(COMPETITORS_DIRECTORY, `kafka/libs/kafka-streams-${KAFKA_VERSION}.jar`))
   const hasClients = Object.keys(CLIENT_PACKAGES).every((name) => installedPackageVersion(name) !== null)
   const hasPython = existsSync(join(PYTHON_PACKAGES_DIRECTORY, 'confluent_kafka'))
   if (hasBroker && hasClients && hasPython) return { kind: 'installed', version: KAFKA_VERSION }
