@@ -61,9 +61,6 @@ class Probes {
   }
 }
 
-/** The headers that offer another protocol; the request is valid without them. */
-const UPGRADE_HEADERS = new Set(['upgrade', 'connection', 'http2-settings'])
-
 const HEADER_BYTES_MAX: number = 16 * 1024
 /**
  * How long further input is discarded after the error response. Closing with unread input would reset the connection
@@ -97,6 +94,9 @@ export class HttpServer {
         headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: HEADERS_CHECK_INTERVAL_MS,
         keepAliveTimeout: settings['connections.max.idle.ms'],
+        // Other offers are ignored. Java's client, for example, offers HTTP/2 on new connections.
+        shouldUpgradeCallback: ({ method, headers }) =>
+          method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket',
       },
       receive,
     )
@@ -195,9 +195,8 @@ function responseText(error: HttpError): string {
 }
 
 /**
- * Handles requests with an `upgrade` header. Node hands them over as bare sockets, without a response object.
+ * Passes WebSocket handshakes to `receive`. Node hands them over as bare sockets, without a response object.
  *
- * Passes WebSocket handshakes to `receive`, and serves all other upgrade requests as plain HTTP.
  * @param receive its argument `head` holds the bytes that were received after the headers.
  */
 function serveUpgrades(
@@ -205,10 +204,6 @@ function serveUpgrades(
   receive: (request: IncomingMessage, response: ServerResponse, head: Buffer) => void,
 ): void {
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
-      serveWithoutUpgrade(server, request, socket, head)
-      return
-    }
     const response = new ServerResponse(request)
     response.shouldKeepAlive = false
     try {
@@ -221,16 +216,4 @@ function serveUpgrades(
     response.once('finish', () => socket.destroySoon())
     receive(request, response, head)
   })
-}
-
-/** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 on new connections. */
-function serveWithoutUpgrade(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
-  const { method, url, httpVersion, rawHeaders } = request
-  const lines = [`${method} ${url} HTTP/${httpVersion}`]
-  for (let i = 0; i < rawHeaders.length; i += 2) {
-    if (!UPGRADE_HEADERS.has(rawHeaders[i]!.toLowerCase())) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`)
-  }
-  if (head.length > 0) socket.unshift(head)
-  socket.unshift(Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'))
-  server.emit('connection', socket)
 }
