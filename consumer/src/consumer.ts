@@ -1,5 +1,6 @@
 /** The consumer. It has a client and at most one open subscription, so `prefetchBytesMax` limits the whole consumer. */
 import {
+  type Bytes,
   Client,
   type ClientOptions,
   type CloseOptions,
@@ -30,8 +31,9 @@ import {
   resolveStateOptions,
   STATEFUL_RUN_OPTIONS,
   type StatefulRunOptions,
+  type UntypedState,
 } from './group/state/state-options.ts'
-import type { StateTopicOptions } from './group/state/state-topic.ts'
+import { StateTopic, type StateTopicOptions } from './group/state/state-topic.ts'
 import {
   type GroupStart,
   resolveSubscribeOptions,
@@ -158,7 +160,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    *
    * Resolves when the consumer is closed and all handlers have returned. Errors: as for those two methods.
    */
-  run<S, OutKey, OutValue>(
+  run<S = UntypedState, OutKey = Bytes, OutValue = Bytes>(
     options: StatefulSubscribeOptions & StatefulRunOptions<K, V, S, OutKey, OutValue>,
   ): Promise<void>
   run<OutKey, OutValue>(options: SubscribeOptions & TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
@@ -182,10 +184,20 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    *
    * Resolves when the consumer is closed. Errors: as for `run`.
    */
-  runSource<S, OutKey, OutValue>(options: RunSourceOptions<S, OutKey, OutValue>): Promise<void>
+  runSource<S = UntypedState, OutKey = Bytes, OutValue = Bytes>(
+    options: RunSourceOptions<S, OutKey, OutValue>,
+  ): Promise<void>
   async runSource(options: RunSourceOptions<unknown, unknown, unknown>): Promise<void> {
     const settings = resolveSourceOptions<K, V>(options)
     const { group, sessionTimeoutMs } = options
+    const topic = new StateTopic({
+      client: this.client,
+      name: settings.topic,
+      inputs: [],
+      assign: this.#assignWithDefaults,
+    })
+    // A subscription would report the topic as missing. The run repeats this, and reports any error.
+    await topic.ensure(settings.run.signal ?? new AbortController().signal).catch(() => undefined)
     // The owner of the state topic's only partition is the one that polls.
     const subscribe = { group, sessionTimeoutMs, topics: [settings.topic], from: 'latest' } as const
     await this.#runInGroup(subscribe, settings.run, (subscription) => subscription.runWithState(settings))

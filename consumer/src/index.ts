@@ -52,6 +52,7 @@ export type {
   StateContext,
   StatefulRunOptions,
   StateOptions,
+  UntypedState,
   WindowOptions,
 } from './group/state/state-options.ts'
 export type { State } from './group/state/state-store.ts'

@@ -6,18 +6,29 @@ type Offsets = Awaited<ReturnType<Client['admin']['listOffsets']>>
 
 const TRANSACTION_POLL_MS = 50
 
-/** Waits for the transactions that are open now, and returns the offsets in order. Errors: those of `listOffsets`. */
-export async function settledOffsets(
+/** Returns the offsets in order. Errors: those of `listOffsets`, and of any partition. */
+export async function latestOffsets(
   { admin }: Client,
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<Offsets> {
   const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-  for (let first: Offsets | null = null; ; await delay(TRANSACTION_POLL_MS, signal)) {
-    const ends = await admin.listOffsets(queries, { signal })
-    for (const { error } of ends) if (error !== null) throw error
-    first ??= ends
-    if (ends.every(({ lastStableOffset = Infinity }, index) => lastStableOffset >= first![index]!.highWatermark))
-      return ends
+  const ends = await admin.listOffsets(queries, { signal })
+  for (const { error } of ends) if (error !== null) throw error
+  return ends
+}
+
+/** Like {@link latestOffsets}, but waits for the transactions that are open now. */
+export async function settledOffsets(
+  client: Client,
+  partitions: readonly TopicPartition[],
+  signal: AbortSignal,
+): Promise<Offsets> {
+  const first = await latestOffsets(client, partitions, signal)
+  let ends = first
+  while (ends.some(({ lastStableOffset = Infinity }, index) => lastStableOffset < first[index]!.highWatermark)) {
+    await delay(TRANSACTION_POLL_MS, signal)
+    ends = await latestOffsets(client, partitions, signal)
   }
+  return ends
 }

@@ -9,7 +9,14 @@
  * When a loop exits early (`break`, an error), its last record does not count as processed by default. The next loop
  * starts with that record, unless it was passed to `done` or `commit`.
  */
-import { type CloseOptions, closeTimeoutOf, onAbort, startDeadline, throwIfAborted } from '@stratalog/client'
+import {
+  type Bytes,
+  type CloseOptions,
+  closeTimeoutOf,
+  onAbort,
+  startDeadline,
+  throwIfAborted,
+} from '@stratalog/client'
 import { runInBackground } from '@stratalog/client/background'
 import type { TransactionOffsets } from '@stratalog/producer'
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
@@ -31,6 +38,7 @@ import {
   resolveStateOptions,
   type StatefulRunOptions,
   type StateSettings,
+  type UntypedState,
 } from './state/state-options.ts'
 import { StateRunner } from './state/state-runner.ts'
 import type { StateTopicOptions } from './state/state-topic.ts'
@@ -195,7 +203,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * If `transactions` is set to a producer, the handler receives `tx`. Records sent with it are committed atomically
    * with the input record's offset. So is the handler's `state`, if that option is set; see docs/state.md.
    */
-  run<S, OutKey, OutValue>(options: StatefulRunOptions<K, V, S, OutKey, OutValue>): Promise<void>
+  run<S = UntypedState, OutKey = Bytes, OutValue = Bytes>(
+    options: StatefulRunOptions<K, V, S, OutKey, OutValue>,
+  ): Promise<void>
   run<OutKey, OutValue>(options: TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: RunOptions<K, V>): Promise<void>
   run(

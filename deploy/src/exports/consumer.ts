@@ -201,6 +201,7 @@ export {
   type TransactionSource,
   topicCopy,
   tuneHeapForPayloads,
+  type UntypedState,
   type WatchOptions,
   type WhereCondition,
   type WindowOptions,

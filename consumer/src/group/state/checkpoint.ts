@@ -12,8 +12,21 @@ export interface Checkpoint {
   readonly version: number
   readonly group: string
   /** For each input topic, the offset up to which the state has its records. */
-  readonly offsets: readonly (readonly [topic: string, offset: number])[]
-  readonly window: { readonly sizeMs: number; readonly closedEndMs: number; readonly clock: ClockSnapshot } | null
+  readonly offsets: readonly (readonly [topic: string, offset: number, topicId: string])[]
+  readonly window: {
+    readonly sizeMs: number
+    readonly closedEndMs: number
+    /** Windows that read this group's outputs wait for this one. */
+    readonly oldestStartMs: number | null
+    readonly clock: ClockSnapshot
+  } | null
+}
+
+export interface InputStart {
+  readonly offset: number
+  readonly topicId: string
+  /** The end of the partition. */
+  readonly endOffset: number
 }
 
 /** What a member finds when it takes over a partition. */
@@ -23,15 +36,23 @@ export interface Restored extends TopicPartition {
   readonly stored: Checkpoint | null
   readonly committed: readonly Checkpoint[]
   /** By input topic. */
-  readonly startOffsets: ReadonlyMap<string, number>
+  readonly starts: ReadonlyMap<string, InputStart>
+  /** Whether to continue although the state and the offsets disagree. */
+  readonly ignoresMismatch: boolean
   readonly hasLostTombstones: boolean
   readonly hasEntries: boolean
   /** The size of the run's windows; null without windows. */
   readonly sizeMs: number | null
 }
 
+const ACCEPT_HINT = "To continue with the state as it is, start once with state.onMismatch: 'ignore'."
+
 export const CHECKPOINT_HEADER = 'stratalog.checkpoint'
 export const CHECKPOINT_PREFIX = 'stratalog-state-1:'
+
+export function topicIdText({ topicId }: { readonly topicId: Uint8Array }): string {
+  return Buffer.from(topicId).toString('hex')
+}
 
 export function encodeCheckpoint(checkpoint: Checkpoint): string {
   return CHECKPOINT_PREFIX + JSON.stringify(checkpoint)
@@ -43,7 +64,7 @@ export function decodeCheckpoint(text: string): Checkpoint | null {
 
 /** Returns the checkpoint at which to continue. Errors: STATE_MISMATCH if the result would be wrong. */
 export function resumableCheckpoint(restored: Restored): Checkpoint | null {
-  const { topic, partition, group, stored, committed, startOffsets, sizeMs } = restored
+  const { topic, partition, group, stored, committed, starts, sizeMs, ignoresMismatch } = restored
   const recompute = `stop the group, and run ${cli`topic delete ${topic}`} and ${cli`group seek ${group} --to earliest`}`
   const mismatch = (problem: string, remedy: string): StratalogError => {
     const hint = `${remedy} To compute the state again, ${recompute}.`.trim()
@@ -59,18 +80,21 @@ export function resumableCheckpoint(restored: Restored): Checkpoint | null {
   if (latest === undefined) return null
   if (stored !== null && stored.group !== group)
     throw mismatch(`belongs to group ${stored.group}`, 'Set another state.topic.')
-  if (latest.version > (stored?.version ?? 0) && !restored.hasLostTombstones)
+  if (latest.version > (stored?.version ?? 0) && !restored.hasLostTombstones && !ignoresMismatch)
     throw mismatch(
       `lacks changes that group ${group} has committed`,
-      'It was deleted or is older than the offsets, or state.topic has changed.',
+      `It was deleted or is older than the offsets, or state.topic has changed. ${ACCEPT_HINT}`,
     )
-  for (const [input, offset] of stored?.offsets ?? []) {
-    const startOffset = startOffsets.get(input) ?? offset
-    if (startOffset >= offset) continue
-    const problem = `has the records of ${input}-${partition} before offset ${offset}, but the group is at ${startOffset}`
+  for (const [input, offset, topicId] of stored?.offsets ?? []) {
+    const start = starts.get(input)
+    if (start === undefined || start.offset >= offset || ignoresMismatch) continue
+    const problem = `has the records of ${input}-${partition} before offset ${offset}, but the group is at ${start.offset}`
+    if (start.topicId !== topicId || start.endOffset < offset)
+      throw mismatch(problem, `The input was created again, restored or truncated. ${ACCEPT_HINT}`)
+    const seek = cli`group seek ${group} --topic ${input}:${partition} --to ${offset}`
     throw mismatch(
       problem,
-      `To continue, run ${cli`group seek ${group} --topic ${input}:${partition} --to ${offset}`}.`,
+      `To continue after the last change of the state, which may repeat later outputs, run ${seek}.`,
     )
   }
   const storedSizeMs = latest.window?.sizeMs ?? null

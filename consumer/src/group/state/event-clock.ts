@@ -5,8 +5,8 @@
  * its records: then each path through earlier partitions is a source (source-header.ts). An *origin* consists of the
  * sources of one input that have passed through the same groups.
  *
- * A source's time is its latest event time. A source that has had no record for `idleMs` follows the other sources at
- * that distance, or else the wall clock. It does so only as far as its origin is known to have been read to its end.
+ * A source's time is its latest event time, but never ahead of the wall clock. A source that has had no record for `idleMs` follows the other sources at
+ * that distance, or else advances at the rate of the wall clock. It does so only as far as its origin is known to have been read to its end.
  */
 import { groupsOf } from '../run/source-header.ts'
 
@@ -28,6 +28,8 @@ export interface Origin extends OriginName {
   readonly sources: Source[]
   /** Stands for the sources that have had no record yet. */
   readonly unseen: Source
+  /** When its sources may be counted. Until then, other groups that write the topic have time to appear. */
+  readonly countableAtMs: number
 }
 
 /** What a restored clock needs to know. */
@@ -75,7 +77,8 @@ export class EventClock {
   }
 
   /** Accounts for a record, and returns the previous time of its source. */
-  observe(topic: string, path: string, timeMs: number, nowMs: number): number {
+  observe(topic: string, path: string, eventTimeMs: number, nowMs: number): number {
+    const timeMs = Math.min(eventTimeMs, nowMs)
     const source = this.#sources.get(topic)!.get(path) ?? this.#addSource(topic, path, nowMs)
     const previousMs = source.timeMs
     source.timeMs = Math.max(previousMs, timeMs)
@@ -95,6 +98,12 @@ export class EventClock {
     return sourcesOf(origin).some((source) => source.timeMs < timeMs && source.seenAtMs <= nowMs - this.#idleMs)
   }
 
+  /** Restarts the idle times, because producers may have been unable to write. */
+  onOutage(nowMs: number): void {
+    const sources = this.origins.flatMap(({ unseen, sources }) => [unseen, ...sources])
+    for (const source of [this.#latest, ...sources]) source.seenAtMs = nowMs
+  }
+
   /** Advances the idle sources to `timeMs`. Every record that the origin had at `atMs` must have been observed. */
   onReadToEnd(origin: Origin, atMs: number, timeMs: number): void {
     for (const source of [origin.unseen, ...origin.sources]) {
@@ -109,7 +118,7 @@ export class EventClock {
     if (origin === undefined) {
       // Until its first record, a topic is assumed to come from other producers.
       if (origins.length === 1 && origins[0]!.groups.length + origins[0]!.sources.length === 0) origins.pop()
-      origin = newOrigin({ topic, groups }, nowMs)
+      origin = newOrigin({ topic, groups }, nowMs, this.#idleMs)
       origins.push(origin)
     }
     const source = { ...origin.unseen }
@@ -119,9 +128,15 @@ export class EventClock {
   }
 }
 
-function newOrigin(name: OriginName, nowMs: number): Origin {
+function newOrigin(name: OriginName, nowMs: number, waitMs = 0): Origin {
   const sourceCount = name.groups.length === 0 ? 1 : Number.POSITIVE_INFINITY
-  return { ...name, sourceCount, sources: [], unseen: { timeMs: Number.NEGATIVE_INFINITY, seenAtMs: nowMs } }
+  return {
+    ...name,
+    sourceCount,
+    countableAtMs: nowMs + waitMs,
+    sources: [],
+    unseen: { timeMs: Number.NEGATIVE_INFINITY, seenAtMs: nowMs },
+  }
 }
 
 function sourcesOf({ sources, sourceCount, unseen }: Origin): readonly Source[] {

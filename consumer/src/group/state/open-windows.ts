@@ -43,6 +43,14 @@ export class OpenWindows {
     return this.all.filter(({ start }) => start + this.sizeMs <= this.closedEndMs)
   }
 
+  /** The start of the oldest window that has keys; null if there is none. */
+  get oldestStartMs(): number | null {
+    let oldest: number | null = null
+    for (const { start, entries } of this.#windows.values())
+      if (entries.size > 0) oldest = Math.min(start, oldest ?? start)
+    return oldest
+  }
+
   /** The event times at which the windows close, in order. */
   get closingTimesMs(): readonly number[] {
     return this.all.map(({ start }) => start + this.sizeMs + this.#graceMs)

@@ -42,7 +42,7 @@ interface Call {
   readonly result: unknown
 }
 
-/** A later event time would close all windows, and make the following records late. */
+/** A later event time is a mistake, and its window would stay in the state. */
 const FUTURE_MS_MAX = 3_600_000
 /** The keys of a closed window are reported in groups, which are committed whole. */
 const CLOSED_KEY_COUNT_MAX = 100

@@ -11,7 +11,7 @@ import type { RecordHeaderInput } from '@stratalog/proto/records'
 import type { GroupPartition } from '../group-partition.ts'
 import type { CommitPosition, DeliveredEntry } from '../offset-tracker.ts'
 import type { RecordTransaction } from '../run/run-options.ts'
-import type { Checkpoint } from './checkpoint.ts'
+import { type Checkpoint, topicIdText } from './checkpoint.ts'
 import type { OpenWindows } from './open-windows.ts'
 import { Chunk } from './state-commits.ts'
 import { entryBytes, type Scope, type StateMemory, type Writes } from './state-store.ts'
@@ -109,12 +109,16 @@ export class StateLane {
     if (chunk === null) return
     if (chunk.writes.size > 0) this.#version++
     const [version, positions, windows] = [this.#version, [...this.#positions], this.#windows]
-    const closedEndMs = windows?.closedEndMs ?? 0
+    const { closedEndMs = 0, oldestStartMs = null } = windows ?? {}
     const checkpoint = (): Checkpoint => ({
       version,
       group: this.#context.group,
-      offsets: this.inputs.map(({ topicPartition }, index) => [topicPartition.topic, positions[index]!.offset]),
-      window: windows && { sizeMs: windows.sizeMs, closedEndMs, clock: windows.clock.snapshot },
+      offsets: this.inputs.map(({ topicPartition }, index) => [
+        topicPartition.topic,
+        positions[index]!.offset,
+        topicIdText(topicPartition),
+      ]),
+      window: windows && { sizeMs: windows.sizeMs, closedEndMs, oldestStartMs, clock: windows.clock.snapshot },
     })
     chunk.end = { positions, checkpoint }
     this.#open = null

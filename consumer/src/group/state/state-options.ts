@@ -1,5 +1,12 @@
 /** The options of a run with state or windows, and of `runSource`; see docs/state.md. */
-import { checkedInteger, invalidOption, jsonSerde, type NumberRange, type Serde } from '@stratalog/client'
+import {
+  checkedChoice,
+  checkedInteger,
+  invalidOption,
+  jsonSerde,
+  type NumberRange,
+  type Serde,
+} from '@stratalog/client'
 import type { Bytes } from '@stratalog/producer'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import type { ConsumerRecord } from '../../consumer-record.ts'
@@ -13,6 +20,9 @@ import {
 } from '../run/run-options.ts'
 import type { State } from './state-store.ts'
 
+/** The type of the values unless a serde or a type argument gives one; that of `JSON.parse`. */
+export type UntypedState = ReturnType<typeof JSON.parse>
+
 export interface StateOptions<S> {
   /** Default: JSON. It must not need the schema registry. */
   readonly serde?: Serde<S> | undefined
@@ -20,6 +30,8 @@ export interface StateOptions<S> {
   readonly topic?: string | undefined
   /** The limit on the keys and values of this member, plus 100 bytes per key. Default: 256 MiB. */
   readonly bytesMax?: number | undefined
+  /** `ignore` continues although the state is ahead of the group's offsets, or behind them. Default: `fail`. */
+  readonly onMismatch?: 'fail' | 'ignore' | undefined
 }
 
 export interface StateContext<S, OutKey = Bytes, OutValue = Bytes> extends TransactionalContext<OutKey, OutValue> {
@@ -91,6 +103,7 @@ export interface StateSettings<K, V> {
   readonly serde: Serde<unknown>
   readonly topic: string
   readonly bytesMax: number
+  readonly ignoresMismatch: boolean
   readonly window: WindowSettings<K, V> | null
   readonly source: SourceSettings | null
 }
@@ -107,7 +120,7 @@ export const STATEFUL_RUN_OPTIONS: OptionNames<StatefulRunOptions> = {
   signal: true,
   onAbort: true,
 }
-const STATE_OPTIONS: OptionNames<StateOptions<unknown>> = { serde: true, topic: true, bytesMax: true }
+const STATE_OPTIONS: OptionNames<StateOptions<unknown>> = { serde: true, topic: true, bytesMax: true, onMismatch: true }
 const WINDOW_OPTIONS: OptionNames<WindowOptions<unknown, unknown, unknown>> = {
   sizeMs: true,
   graceMs: true,
@@ -160,6 +173,7 @@ export function resolveStateOptions<K, V>(group: string, options: AnyStatefulOpt
     serde,
     topic,
     bytesMax: checkedInteger('state.bytesMax', state.bytesMax, BYTES),
+    ignoresMismatch: checkedChoice('state.onMismatch', state.onMismatch, ['fail', 'ignore'], 'fail') === 'ignore',
     window: window === undefined ? null : resolveWindow(window),
     source: null,
   }

@@ -14,12 +14,13 @@ import type { ConsumerBatch } from '../../consumer-batch.ts'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import type { PartitionState } from '../../partition-state.ts'
 import type { DeliveryObserver } from '../../pull-iterator.ts'
+import { latestOffsets } from '../../settled-offsets.ts'
 import type { GroupPartition } from '../group-partition.ts'
 import type { GroupSession } from '../group-session.ts'
 import type { DeliveredEntry } from '../offset-tracker.ts'
 import type { RecordExecutor } from '../run/record-executor.ts'
 import { SOURCE_HEADER } from '../run/source-header.ts'
-import { decodeCheckpoint, resumableCheckpoint } from './checkpoint.ts'
+import { decodeCheckpoint, resumableCheckpoint, topicIdText } from './checkpoint.ts'
 import { EventClock } from './event-clock.ts'
 import { IdleSources } from './idle-sources.ts'
 import { OpenWindows, WINDOW_PREFIX_LENGTH } from './open-windows.ts'
@@ -101,6 +102,7 @@ export class StatePartition<K, V> {
   async #start(): Promise<Promise<unknown>[]> {
     const { settings, session, topic, memory, group, executor } = this.#context
     const { window, source } = settings
+    const { client } = session.member
     const [inputs, signal] = [this.#inputs, this.#signal]
     const { partition } = inputs[0]!.topicPartition
     const topics = inputs.map(({ topicPartition }) => topicPartition.topic)
@@ -114,13 +116,25 @@ export class StatePartition<K, V> {
     })
     this.#scopes = () => scopes.values()
     const positions = inputs.map(({ tracker, state }) => tracker!.commitPosition(state!))
+    const ends = await retrying(Infinity, signal, () =>
+      latestOffsets(
+        client,
+        inputs.map(({ topicPartition }) => topicPartition),
+        signal,
+      ),
+    )
+    const starts = inputs.map(({ topicPartition }, index) => {
+      const start = { offset: positions[index]!.offset, endOffset: ends[index]!.highWatermark }
+      return [topicPartition.topic, { ...start, topicId: topicIdText(topicPartition) }] as const
+    })
     const checkpoint = resumableCheckpoint({
       topic: settings.topic,
       partition,
       group,
       stored,
       committed: inputs.flatMap(({ metadata }) => decodeCheckpoint(metadata ?? '') ?? []),
-      startOffsets: new Map(source === null ? topics.map((name, index) => [name, positions[index]!.offset]) : []),
+      starts: new Map(source === null ? starts : []),
+      ignoresMismatch: settings.ignoresMismatch,
       hasLostTombstones,
       hasEntries: scopes.size > 0,
       sizeMs: window?.sizeMs ?? null,
@@ -136,9 +150,14 @@ export class StatePartition<K, V> {
     const handlers = new StateHandlers({ settings, group, executor, lane, windows, scope, signal })
     const loops: Promise<unknown>[] = inputs.map((_, index) => this.#read(index, handlers))
     if (source !== null) loops.push(this.#poll(source, handlers))
-    if (windows === null) return loops
+    return windows === null ? loops : [...loops, this.#closeIdleWindows(windows, handlers)]
+  }
+
+  #closeIdleWindows(windows: OpenWindows, handlers: StateHandlers<K, V>): Promise<never> {
+    const [inputs, signal, { session }] = [this.#inputs, this.#signal, this.#context]
+    const [{ client }, { partition }] = [session.member, inputs[0]!.topicPartition]
     const positionOf = (name: string): number => {
-      const index = topics.indexOf(name)
+      const index = inputs.findIndex(({ topicPartition }) => topicPartition.topic === name)
       return this.#entries[index]?.offset ?? inputs[index]!.state!.nextOffset
     }
     const onClockChanged = (): Promise<void> =>
@@ -147,8 +166,8 @@ export class StatePartition<K, V> {
         windows.advance()
         await handlers.reportClosedWindows()
       })
-    const { client } = session.member
-    return [...loops, new IdleSources({ client, partition, windows, signal, positionOf, onClockChanged }).run()]
+    const isConnected = (): boolean => inputs.every(({ state }) => state!.phase === 'attached' && !state!.halted)
+    return new IdleSources({ client, partition, windows, signal, positionOf, isConnected, onClockChanged }).run()
   }
 
   async #read(inputIndex: number, handlers: StateHandlers<K, V>): Promise<void> {

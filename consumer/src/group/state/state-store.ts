@@ -37,27 +37,35 @@ export function entryBytes(key: string, value: Bytes | null | undefined): number
 
 /** Accounts for the state of all partitions of a run. */
 export class StateMemory {
-  readonly #bytesMax: number
+  readonly bytesMax: number
   #bytes = 0
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
   }
 
   /** Applies all writes, or none. Errors: STATE_TOO_LARGE. */
   apply({ entries }: Scope, writes: Writes): void {
     let bytes = this.#bytes
     for (const [key, value] of writes) bytes += entryBytes(key, value) - entryBytes(key, entries.get(key))
-    if (bytes > this.#bytesMax || entries.size + writes.size > ENTRY_COUNT_MAX) {
-      const limit =
-        bytes > this.#bytesMax ? `state.bytesMax (${this.#bytesMax})` : `${ENTRY_COUNT_MAX} keys in a partition`
-      throw new StratalogError('STATE_TOO_LARGE', `the state of this member exceeds ${limit}`)
-    }
-    this.#bytes = bytes
+    if (entries.size + writes.size > ENTRY_COUNT_MAX)
+      throw new StratalogError('STATE_TOO_LARGE', `the state of a partition exceeds ${ENTRY_COUNT_MAX} keys`)
+    this.#resize(bytes)
     for (const [key, value] of writes) {
       if (value === null) entries.delete(key)
       else entries.set(key, value)
     }
+  }
+
+  /** Takes over the entries of another account. Errors: STATE_TOO_LARGE. */
+  adopt(other: StateMemory): void {
+    this.#resize(this.#bytes + other.#bytes)
+  }
+
+  #resize(bytes: number): void {
+    if (bytes > this.bytesMax)
+      throw new StratalogError('STATE_TOO_LARGE', `the state of this member exceeds state.bytesMax (${this.bytesMax})`)
+    this.#bytes = bytes
   }
 
   release({ entries }: Scope): void {

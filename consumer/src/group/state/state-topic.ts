@@ -8,7 +8,7 @@ import type { AssignOptions } from '../../positions.ts'
 import { settledOffsets } from '../../settled-offsets.ts'
 import type { Subscription } from '../../subscription.ts'
 import { CHECKPOINT_HEADER, type Checkpoint, decodeCheckpoint } from './checkpoint.ts'
-import type { Scope, StateMemory, Writes } from './state-store.ts'
+import { type Scope, StateMemory, type Writes } from './state-store.ts'
 
 export interface StateTopicOptions {
   readonly client: Client
@@ -67,9 +67,13 @@ export class StateTopic {
         })
       ;[topic] = await describe([name])
     }
-    const remedy = `Keys have moved to other partitions than their state. Compute it again: see docs/state.md#changes.`
+    const remedy =
+      'Keys have moved to other partitions. Regroup the input through a new topic: see docs/state.md#changes.'
     assertSameCount([topic!, ...inputs], remedy)
-    if (topic!.configs['cleanup.policy'] !== 'compact') {
+    const configs = await client.admin
+      .describeTopicConfig(name, { signal })
+      .catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', []))
+    if (configs.some(({ key, value }) => key === 'cleanup.policy' && value !== 'compact')) {
       const hint = `Set another state.topic, or run: ${cli`topic alter ${name} --config cleanup.policy=compact`}`
       throw new StratalogError('INVALID_CONFIG', `retention would delete records of the state topic ${name}`, { hint })
     }
@@ -94,28 +98,26 @@ export class StateTopic {
     subscription.on('tombstonesRemoved', () => {
       hasLostTombstones = true
     })
-    try {
-      for await (const batch of subscription.batches()) {
-        const mayHaveCheckpoint = batch.mayHaveHeader(CHECKPOINT_HEADER)
-        const writesByScope = new Map<string, Writes>()
-        for (const record of batch) {
-          const { rawKey, rawValue: value } = record
-          const key = rawKey?.toString() ?? ''
-          const writes = writesByScope.getOrInsertComputed(key.slice(0, prefixLength), () => new Map())
-          writes.set(key.slice(prefixLength), value && (isUtf8(value) ? value.toString() : Buffer.from(value)))
-          if (mayHaveCheckpoint)
-            checkpoint = record.headers.find((each) => each.key === CHECKPOINT_HEADER)?.value ?? checkpoint
-        }
-        for (const [prefix, writes] of writesByScope) {
-          const scope = scopes.getOrInsertComputed(prefix, () => ({ prefix, entries: new Map() }))
-          memory.apply(scope, writes)
-          if (scope.entries.size === 0) scopes.delete(prefix)
-        }
+    // The log has the partition's past sizes, which need not fit beside the other partitions.
+    const history = new StateMemory(memory.bytesMax)
+    for await (const batch of subscription.batches()) {
+      const mayHaveCheckpoint = batch.mayHaveHeader(CHECKPOINT_HEADER)
+      const writesByScope = new Map<string, Writes>()
+      for (const record of batch) {
+        const { rawKey, rawValue: value } = record
+        const key = rawKey?.toString() ?? ''
+        const writes = writesByScope.getOrInsertComputed(key.slice(0, prefixLength), () => new Map())
+        writes.set(key.slice(prefixLength), value && (isUtf8(value) ? value.toString() : Buffer.from(value)))
+        if (mayHaveCheckpoint)
+          checkpoint = record.headers.find((each) => each.key === CHECKPOINT_HEADER)?.value ?? checkpoint
       }
-    } catch (error) {
-      for (const scope of scopes.values()) memory.release(scope)
-      throw error
+      for (const [prefix, writes] of writesByScope) {
+        const scope = scopes.getOrInsertComputed(prefix, () => ({ prefix, entries: new Map() }))
+        history.apply(scope, writes)
+        if (scope.entries.size === 0) scopes.delete(prefix)
+      }
     }
+    memory.adopt(history)
     return { scopes, checkpoint: decodeCheckpoint(String(checkpoint)), hasLostTombstones }
   }
 }

@@ -284,3 +284,37 @@ test('of two instances of a source one polls, and one that was replaced commits 
     range(0, 100),
   )
 })
+
+test('a state that has fitted into its limit is restored, whatever size each partition once had', async () => {
+  await using world = await StateWorld.start({ in: 2 })
+  const options: Options = {
+    state: { bytesMax: 3000 },
+    handler: ({ key, value }, { state }) => (value === 0 ? state.delete(key) : state.set(key, value!)),
+  }
+  for (const [partition, value] of [
+    [1, 1],
+    [1, 0],
+    [0, 1],
+    [0, 2],
+  ] as const) {
+    await world.write(
+      'in',
+      range(0, 20).map((n) => [`k${n}`, value]),
+      partition,
+    )
+    await sumAll(world, options)
+  }
+  assert.equal((await world.read('g.state')).filter(([, value]) => value === 2).length, 20)
+})
+
+test('after an input is created again, no seek is advised, and the state can be kept', async () => {
+  await using world = await StateWorld.start({ in: 1 })
+  await world.write('in', [['a', 1]])
+  await sumAll(world)
+  await world.client.admin.deleteTopic('in')
+  await world.client.admin.createTopic({ name: 'in' })
+  await world.member().transactions.sendBatch([2, 4].map((value) => ({ topic: 'in', key: 'a', value })))
+  await assert.rejects(sum(world.member()), { code: 'STATE_MISMATCH', hint: /^The input was created again/ })
+  await sumAll(world, { state: { onMismatch: 'ignore' } })
+  assert.deepEqual(await world.state(), { a: 7 })
+})

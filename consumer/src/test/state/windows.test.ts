@@ -155,3 +155,54 @@ test('an event time in seconds or in the future fails its record, and closes no 
   assert.deepEqual(errors, ['INVALID_RECORD', 'INVALID_RECORD'])
   assert.deepEqual(await world.state(), { '2020-01-01T00:00:00.000Z/a': 1 })
 })
+
+test('a timestamp ahead of the wall clock makes no other record late', async () => {
+  await using world = await StateWorld.start({ in: 1, out: 1 })
+  const nowMs = Date.now() - START_MS
+  await world.write('in', [
+    ['a', 1, nowMs + 1_800_000],
+    ['b', 2, nowMs],
+  ])
+  void sumWindows(world.member(), ['in'], { graceMs: 600_000 })
+  await eventually(async () => assert.deepEqual(Object.values(await world.state()), [1, 2]))
+})
+
+test('windows wait for the open windows of a group before them', async () => {
+  await using world = await StateWorld.start({ in: 2, minutes: 1, out: 1 })
+  await world.write(
+    'in',
+    [
+      ['busy', 1, 0],
+      ['busy', 2, 500],
+      ['busy', 0, 900],
+    ],
+    0,
+  )
+  await world.write('in', [['quiet', 4, 0]], 1)
+  const { consumer, transactions } = world.member()
+  const first = consumer.run({
+    group: 'first',
+    topics: ['in'],
+    transactions,
+    state: {},
+    handler: ({ key, value }, { state }) => state.set(key, (state.get(key) ?? 0) + value!),
+    window: {
+      sizeMs: 100,
+      graceMs: 0,
+      idleMs: NEVER_MS,
+      onClose: ({ value, start }, { tx }) => tx.send({ topic: 'minutes', key: 'all', value, timestamp: start }),
+      onLate: () => {},
+    },
+  })
+  void sumWindows(world.member(), ['minutes'], { idleMs: 0 })
+  await eventually(async () => assert.deepEqual(Object.values(await world.state()), [1, 2]))
+  await world.outlastIdleChecks()
+  await world.write('in', [['quiet', 0, 900]], 1)
+  await eventually(async () =>
+    assert.deepEqual(await world.read('out'), [
+      ['0 all', 5],
+      ['500 all', 2],
+    ]),
+  )
+  await Promise.all([consumer.close(), first])
+})

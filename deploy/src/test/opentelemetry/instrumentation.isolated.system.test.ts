@@ -157,7 +157,8 @@ test('a record that a transactional handler forwards has one traceparent', async
     handler: ({ value, headers }, { tx }) => tx.send({ topic: 'output', value, headers }),
   })
   const [span] = await sdk.spans('send output', 1)
-  assert.deepEqual(await storedHeaders('output', 1), [`traceparent=${traceparentOf(span!)}`])
+  const headers = `traceparent=${traceparentOf(span!)} stratalog.source=input-0@forward`
+  assert.deepEqual(await storedHeaders('output', 1), [headers])
   assert.deepEqual(await sdk.paths('process output'), ['send input > process input > send output > process output'])
 })
 
