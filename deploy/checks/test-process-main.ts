@@ -10,8 +10,8 @@ import { setV8Flags, type V8Flags } from '@stratalog/proto/v8-flags'
 import type { TestMessage } from './test-process.ts'
 import { isIsolated } from './test-tiers.ts'
 
-/** The message of `node:test` for an error that it cannot attribute to a test. */
-const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
+/** The message of `node:test` for an error that no running test has caused. */
+const LATE_ERROR = /created the error "(.*)" .*triggered an (?:uncaughtException|unhandledRejection) event/s
 /** The unit of the times in /proc. */
 const MS_PER_CLOCK_TICK = 10
 /**
@@ -76,7 +76,7 @@ function messageOf({ type, data }: TestEvent): TestMessage | null {
     return { kind: 'failed', text: `FAILED ${data.name}\n${details.replace(/^/gm, '    ')}` }
   }
   if (type === 'test:diagnostic') {
-    const [, error] = UNATTRIBUTED_ERROR.exec(data.message) ?? []
+    const [, error] = LATE_ERROR.exec(data.message) ?? []
     return error === undefined ? null : { kind: 'failed', text: `FAILED with an uncaught error: ${error}` }
   }
   if (type !== 'test:pass') return null
