@@ -16,7 +16,7 @@ import org.apache.logging.log4j.core.config.Configurator;
 public class KafkaCounts {
   public static void main(String[] args) throws Exception {
     // A warning for each late record would slow it down.
-    Configurator.setLevel("org.apache.kafka.streams.kstream", Level.ERROR);
+    Configurator.setLevel("org.apache.kafka.streams", Level.ERROR);
     var lines = new BufferedReader(new InputStreamReader(System.in));
     KafkaStreams streams = null;
     for (String line; (line = lines.readLine()) != null; ) {
