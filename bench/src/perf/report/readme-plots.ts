@@ -1,8 +1,10 @@
 /**
  * Draws the plots for bench/README.md. A benchmark run gets one plot of its first metric for each durability class
- * (write guarantee) in which several systems were measured, or one plot of its series over time.
+ * (write guarantee) in which several systems were measured. Without such a class it gets one plot of all systems, and a
+ * run with series gets one plot over time.
  */
 
+import type { Sample } from '../results/samples.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { paletteOf } from './palette.ts'
@@ -26,12 +28,17 @@ export function readmePlots({ workload, samples, contenders }: StoredRun): Readm
     return [{ file: `${workload.name}.svg`, title: 'from the start of the run to its end', svg: `${svg}\n` }]
   }
   const palette = paletteOf(contenders.map(({ name }) => name))
-  return DURABILITY_CLASSES.flatMap((durabilityClass) => {
-    const [plot] = plotsOf(samples.filter((sample) => sample.durabilityClass === durabilityClass))
+  const plotOf = (name: string, selected: readonly Sample[]): ReadmePlot[] => {
+    const [plot] = plotsOf(selected)
     if (plot === undefined || new Set(plot.points.map(({ contender }) => contender)).size < 2) return []
     const svg = drawPlot(plot, palette).text.replace('>', `>${STYLE}`)
-    return [
-      { file: `${workload.name}-${durabilityClass}.svg`, title: `${durabilityClass}: ${plot.title}`, svg: `${svg}\n` },
-    ]
-  })
+    return [{ file: `${workload.name}-${name}.svg`, title: `${name}: ${plot.title}`, svg: `${svg}\n` }]
+  }
+  const plots = DURABILITY_CLASSES.flatMap((name) =>
+    plotOf(
+      name,
+      samples.filter((sample) => sample.durabilityClass === name),
+    ),
+  )
+  return plots.length > 0 ? plots : plotOf('defaults', samples)
 }
