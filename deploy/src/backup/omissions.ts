@@ -10,8 +10,9 @@ export function inParts(omissions: readonly Omission[], parts: SelectedParts): O
   return omissions.filter(({ part }) => part === undefined || parts[part])
 }
 
-/** Errors: INCOMPLETE if there are omissions. */
-export function assertComplete(subject: string, omissions: readonly Omission[]): void {
+/** Errors: INCOMPLETE if there are omissions. A backup of an earlier format is complete with all that it could hold. */
+export function assertComplete(subject: string, all: readonly Omission[]): void {
+  const omissions = all.filter(({ code }) => code !== 'OLD_BACKUP')
   if (omissions.length === 0) return
   const problems = summarizeProblems(omissions.map(({ message }) => message))
   const hint = `${omissions[0]!.hint.replace(/\.$/, '')}; or accept this with --allow-incomplete`

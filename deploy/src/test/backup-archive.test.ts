@@ -24,8 +24,9 @@ async function run(...args: string[]): Promise<string> {
 }
 
 test('format 1: files, records, offsets, groups, users and ACLs', async () => {
-  assert.match((await runCommand(['backup', 'verify', ARCHIVE])).stderr, /OLD_BACKUP.*error: INCOMPLETE/s)
-  await run('restore', ARCHIVE, '--allow-incomplete')
+  assert.match((await runCommand(['backup', 'verify', ARCHIVE])).stderr, /OLD_BACKUP/)
+  await run('backup', 'verify', ARCHIVE)
+  await run('restore', ARCHIVE)
   const lines = (await run('consume', 'orders', '--partition', '0', '--format', 'json')).trim().split('\n')
   const records = lines.map((line) => JSON.parse(line) as Record<string, unknown>)
   const place = { topic: 'orders', partition: 0 }
@@ -43,6 +44,7 @@ test('format 1: files, records, offsets, groups, users and ACLs', async () => {
     auth: { user: 'alice', password: 'secret-of-alice' },
   })
   const { admin } = client
+  assert.equal((await admin.describeTopics(['orders']))[0]!.configs['retention.ms'], '-1')
   const [second] = await admin.listOffsets([{ topic: 'orders', partition: 1, position: 'latest' }])
   assert.deepEqual([second!.logStartOffset, second!.visibleEnd], [2, 5])
   const offsets = await admin.fetchOffsets('readers')
@@ -72,7 +74,7 @@ test('a directory that is not a backup, or belongs to another cluster, is left u
     assert.equal(result.status, status, `${args.join(' ')}: ${result.stderr}`)
     assert.match(result.stderr, text)
   }
-  await run('backup', 'verify', directory.join('other'), '--allow-incomplete')
+  await run('backup', 'verify', directory.join('other'))
 })
 
 test('read permission suffices to back up a topic and its offsets; users need Alter on the cluster', async () => {
@@ -85,7 +87,7 @@ test('read permission suffices to back up a topic and its offsets; users need Al
     const as = ['--login', user, '--password-file', directory.join(user)]
     return await runCommand([...args, ...as], { bootstrap: secured.bootstrap })
   }
-  const restored = await runAs('admin', 'restore', ARCHIVE, '--allow-incomplete')
+  const restored = await runAs('admin', 'restore', ARCHIVE)
   assert.equal(restored.status, 0, restored.stderr)
   const refused = await runAs('alice', 'backup', directory.join('all'))
   assert.equal(refused.status, 1)

@@ -53,11 +53,7 @@ for (const archive of readdirSync(ARCHIVES)) {
     if (!existsSync(directory.join('backup'))) return
     await t.test('the backup restores into an empty cluster', () =>
       withCluster(directory.join('restored'), flags, {}, async (cli) => {
-        await cli.run([
-          'restore',
-          directory.join('backup'),
-          ...(archive.startsWith('0.2.') ? ['--allow-incomplete'] : []),
-        ])
+        await cli.run(['restore', directory.join('backup')])
         // The `native` records were produced after the backup.
         const ledger = linesOf(readFileSync(directory.join('expected', 'ledger.txt'), 'utf8'))
         assert.deepEqual(

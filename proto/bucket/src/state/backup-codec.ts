@@ -40,8 +40,8 @@ const OLD_FORMAT_OMISSION: Omission = {
   topicId: null,
   message:
     'release 0.2.0 saved no delayed jobs, schedules, group settings, dynamic settings or inherited topic settings; ' +
-    "restored topics inherit the target cluster's defaults, including retention",
-  hint: 'check the retention of restored topics; the next complete run of `stratalog backup` saves all of this',
+    'restored topics without a retention of their own keep all records',
+  hint: 'set the retention of such topics; the next complete run of `stratalog backup` saves all of this',
 }
 
 export function encodeBackupManifest(manifest: BackupManifest): string {
@@ -88,25 +88,28 @@ function upgradeManifest(old: BackupManifest): BackupManifest {
     ...old,
     version: BACKUP_VERSION,
     foundingId: null,
-    topics: old.topics.map(upgradeTopic),
+    topics: old.topics.map((topic) => upgradeTopic(topic, old.asOf !== old.createdAt)),
     groups: old.groups.map(({ groupId, offsets }) => ({ ...newGroup(groupId), offsets })),
     settings: null,
     omissions: [OLD_FORMAT_OMISSION],
   }
 }
 
-function upgradeTopic(topic: BackupTopic): BackupTopic {
+function upgradeTopic(topic: BackupTopic, hasSeveralRuns: boolean): BackupTopic {
   // Release 0.2.0 missed tombstones that compaction removed between two backup runs, so deleted keys may remain.
   const isCompacted = topic.configs['cleanup.policy']?.includes('compact') ?? false
   const partitions = topic.partitions.map((partition) => {
     return {
       ...partition,
       compacted: null,
-      hasStaleKeys: isCompacted && partition.files.length > 0,
+      hasStaleKeys: hasSeveralRuns && isCompacted && partition.files.length > 0,
       hasLostFiles: false,
     }
   })
-  return { ...topic, inheritedConfigs: {}, delayedJobs: null, partitions }
+  // The inherited retention is unknown, and the target cluster's could delete the restored records.
+  const unlimited = Object.entries({ 'retention.ms': '-1', 'retention.bytes': '-1' })
+  const inheritedConfigs = Object.fromEntries(unlimited.filter(([key]) => !Object.hasOwn(topic.configs, key)))
+  return { ...topic, inheritedConfigs, delayedJobs: null, partitions }
 }
 
 /** Checks paths too, so that none points outside the backup. */
