@@ -35,8 +35,10 @@ async function assertUnsafeUpgradesAreRefused(pods: Pods): Promise<void> {
   await assert.rejects(check({ settings: { 'topic.defaults.retension.ms': 1 } }), /did you mean/)
   const tieredStorage = { url: 's3://history', credentialsSecret: 'keys' }
   await assert.rejects(check({ tieredStorage, settings: { 'remote.storage.endpoint': 'host:9000' } }), /endpoint must/)
-  await assert.rejects(check({ replicas: 1, controllers: 1 }), /cannot shrink below 3/)
-  await assert.rejects(check({ replicas: 4 }, { claimedIds: [3] }), /delete pvc .* data-stratalog-3/)
+  // Only a broker that has caught up reports the cluster's members.
+  const patient = { readyCount: 3, waitMs: 120_000 }
+  await assert.rejects(check({ replicas: 1, controllers: 1 }, patient), /cannot shrink below 3/)
+  await assert.rejects(check({ replicas: 4 }, { ...patient, claimedIds: [3] }), /delete pvc .* data-stratalog-3/)
   await assert.rejects(check({}, { before: { hasBucket: true } }), /keep tieredStorage.url/)
   await assert.rejects(check({}, { before: { site: 'east' } }), /keep broker.site at east/)
   await assert.rejects(check({}, { before: { securityStep: 3 }, readyCount: 3 }), /migrationStep/)
