@@ -27,7 +27,7 @@ jobs:
             packages: libfaketime iproute2
           - command: npm run chaos -- --scenario admin --minutes 60
           - command: npm run test:kafka
-            packages: openjdk-17-jdk-headless maven python3-pip python3-venv kcat
+            packages: maven python3-pip python3-venv kcat
     steps:
       - uses: actions/checkout@v4
         with:
@@ -38,8 +38,10 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 25 }
       - if: matrix.packages
         run: apt-get update && apt-get install -y --no-install-recommends ${{ matrix.packages }}
       - run: ${{ matrix.command }}
