@@ -5,8 +5,9 @@
  * its records: then each path through earlier partitions is a source (source-header.ts). An *origin* consists of the
  * sources of one input that have passed through the same groups.
  *
- * A source's time is its latest event time, but never ahead of the wall clock. A source that has had no record for `idleMs` follows the other sources at
- * that distance, or else advances at the rate of the wall clock. It does so only as far as its origin is known to have been read to its end.
+ * A source's time is its latest event time, but never ahead of the wall clock. A source that has had no record for
+ * `idleMs` follows the other sources at that distance, or else advances at the rate of the wall clock. It does so only
+ * as far as its origin is known to have been read to its end.
  */
 import { groupsOf } from '../run/source-header.ts'
 
