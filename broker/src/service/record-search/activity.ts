@@ -1,8 +1,9 @@
 /** Computes a histogram of a partition's records over time from the time indexes, without scanning records. */
 import { mapConcurrently } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { TargetPartition } from './leader-queries.ts'
-import { orThrow, type PartitionSearchOptions } from './partition-search.ts'
+import type { PartitionSearchOptions } from './partition-search.ts'
 
 export interface ActivityQuery extends TargetPartition {
   /** Ascending timestamps, ms since 1970. */

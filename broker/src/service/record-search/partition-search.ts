@@ -7,6 +7,7 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { parseFilter } from '@stratalog/proto/filter-text'
 import { baseOffsetOf } from '@stratalog/proto/records'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
 import { headerCountError, RecordCursor, type RecordVisitor } from '../plain-records/record-cursor.ts'
@@ -181,11 +182,6 @@ async function awaitReadPermission(reader: PartitionReader, timeoutMs: number): 
     if (isAllowed) return true
     if (performance.now() >= endMs) return false
   }
-}
-
-export function orThrow<Value>(value: Value | StratalogError): Value {
-  if (isStratalogError(value)) throw value
-  return value
 }
 
 function unreadableBatchError(

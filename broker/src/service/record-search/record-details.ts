@@ -1,11 +1,12 @@
 /** Describes one record, its batch and its neighbouring offsets, on the partition's leader. */
 import { StratalogError } from '@stratalog/proto'
 import type { BatchHeader, LogRecord } from '@stratalog/proto/records'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { PartitionReader } from '../fetch/partition-reader.ts'
 import { headerCountError, RecordCursor } from '../plain-records/record-cursor.ts'
 import { copyTruncated } from './found-record.ts'
 import type { TargetPartition } from './leader-queries.ts'
-import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
+import { type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import type { FoundRecord } from './search-progress.ts'
 
 export interface RecordAddress extends TargetPartition {
