@@ -136,12 +136,12 @@ describe('a run', () => {
       },
     })
     await until(() => begun.join() === '1,1', 'a record of each is being processed')
+    const epochAsSoleMember = first.subscription.memberEpoch
     const second = await world.join({ onAssigned: (partitions) => void trace.push(`assigned ${partitions.length}`) })
-    // The second one has asked; the first one is still at its records.
-    await until(async () => {
-      const { members } = await world.client.admin.describeGroup('g')
-      return members.some(({ revoking }) => revoking.length === 1)
-    }, 'a partition is to be given up')
+    // The coordinator lists the revocation before the member has received it, so wait for the member's epoch.
+    await until(() => first.subscription.memberEpoch > epochAsSoleMember, 'the member has received the revocation')
+    const { members } = await world.client.admin.describeGroup('g')
+    assert.equal(members.flatMap(({ revoking }) => revoking).length, 1)
     assert.deepEqual(trace, [])
     assert.equal(second.owned.length, 0)
     inHand.open()
