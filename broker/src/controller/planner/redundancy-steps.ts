@@ -43,15 +43,15 @@ function hasLostReplica(image: MetadataImage, { replicas, target }: PartitionIma
 /**
  * During a move, the voters may be any of the assigned replicas, so the group may have a majority although most of
  * `replicas` are lost. No recovery takes care of it then, and a lost target would stall the move. The survivors become
- * the target: that adds no replica, and has no effect on a group without a leader.
+ * the target: that adds no replica, and has no effect on a group without a leader. Survivors in the standby site may be
+ * voters, so they are part of it, and move to the active site afterwards.
  */
 function planMoveToSurvivors(plan: Plan, topic: TopicImage, partition: PartitionImage): void {
   const { image } = plan
   const { replicas, target } = partition
   if (target === null || !hasLostReplica(image, partition)) return
   const survivorIds = [...new Set(brokerIdsOf([...target, ...replicas]))].filter((id) => !isLost(image, id))
-  if (survivorIds.length > 0 && survivorIds.every((id) => roleOf(image, id) === 'active'))
-    plan.add(reassignment(topic, partition, survivorIds))
+  if (survivorIds.length > 0) plan.add(reassignment(topic, partition, survivorIds))
 }
 
 function planCount(

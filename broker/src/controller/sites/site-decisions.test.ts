@@ -280,6 +280,14 @@ const OPERATIONS: Readonly<Record<string, (cluster: TwoSites, brokerId: number) 
   decommission: (cluster, id) => cluster.decommission(id, !cluster.image.brokers.get(id)?.isDecommissioning),
 }
 
+function tryOperation(cluster: TwoSites, name: string, brokerId: number): void {
+  try {
+    OPERATIONS[name]!(cluster, brokerId)
+  } catch (error) {
+    if (!(error instanceof StratalogError)) throw error
+  }
+}
+
 test('any order of changes keeps possible voters assigned, reuses no generation, and ends in place', async () => {
   const operation = fc.tuple(fc.constantFrom(...Object.keys(OPERATIONS)), fc.integer({ min: 1, max: 6 }))
   await fc.assert(
@@ -290,11 +298,7 @@ test('any order of changes keeps possible voters assigned, reuses no generation,
       for (const [name, brokerId] of operations) {
         const before = assignedReplicas(cluster.first).map(nodeOfReplica)
         const voterIds = brokerIdsOf(possibleVoterSets(cluster.first).flat())
-        try {
-          OPERATIONS[name]!(cluster, brokerId)
-        } catch (error) {
-          if (!(error instanceof StratalogError)) throw error
-        }
+        tryOperation(cluster, name, brokerId)
         const { replicas, target, standbys = [] } = cluster.first
         const members = [...replicas, ...(target ?? [])]
         const after = new Set([...members, ...standbys].map(nodeOfReplica))
@@ -314,6 +318,49 @@ test('any order of changes keeps possible voters assigned, reuses no generation,
       // Cancelling a move whose target was replaced keeps the replicas of both earlier voter sets.
       assert.ok(first.replicas.length >= 2)
       assert.equal(image.sites.switch, null)
+    }),
+  )
+})
+
+test('a move that was retargeted twice ends after a promotion, although most of its replicas are lost', () => {
+  const cluster = new TwoSites()
+  cluster.createOn('t', [[1, 2, 3]])
+  cluster.switchTo('B')
+  cluster.advance()
+  cluster.approveFirst()
+  cluster.register(7, { site: 'A' })
+  cluster.switchTo('A')
+  cluster.advance()
+  cluster.downIds.add(3)
+  cluster.decommission(3)
+  cluster.advance()
+  assert.deepEqual(brokerIdsOf(cluster.first.replicas), [1, 2, 3, 4, 5, 6])
+  assert.deepEqual(cluster.brokerIdsOf('t'), [[1, 2, 7]])
+  // If the voters are still 4, 5 and 6, the group keeps its majority, and no recovery applies to it.
+  const lostBrokerIds = [1, 2, 3, 4]
+  for (const id of lostBrokerIds) cluster.downIds.add(id)
+  cluster.run({ type: 'promote-site', site: 'B', lostBrokerIds })
+  cluster.advance()
+  assert.deepEqual(cluster.brokerIdsOf('t'), [[7, 5, 6]])
+  cluster.settle()
+  assert.deepEqual([cluster.brokerIdsOf('t'), cluster.standbyIdsOf('t')], [[[5, 6]], [[7]]])
+})
+
+test('after any changes and a promotion, no move waits for a lost broker', async () => {
+  const operation = fc.tuple(fc.constantFrom('advance', 'switch', 'approve', 'move'), fc.integer({ min: 1, max: 6 }))
+  const lostBrokers = fc.subarray([1, 2, 3, 4, 5, 6], { minLength: 1, maxLength: 4 })
+  await fc.assert(
+    fc.property(fc.array(operation, { minLength: 20, maxLength: 40 }), lostBrokers, (operations, lostBrokerIds) => {
+      const cluster = new TwoSites()
+      const isLost = (id: number): boolean => lostBrokerIds.includes(id)
+      cluster.create('t', 1, 3)
+      for (const [name, brokerId] of operations) tryOperation(cluster, name, brokerId)
+      for (const id of lostBrokerIds) cluster.downIds.add(id)
+      cluster.run({ type: 'promote-site', site: [4, 5, 6].every(isLost) ? 'A' : 'B', lostBrokerIds })
+      cluster.advance()
+      const targetIds = brokerIdsOf(cluster.first.target ?? [])
+      const hasSurvivor = ![...brokerIdsOf(cluster.first.replicas), ...targetIds].every(isLost)
+      if (hasSurvivor) assert.deepEqual(targetIds.filter(isLost), [])
     }),
   )
 })
