@@ -189,10 +189,7 @@ const TOPIC_CHANGES: ReadonlySet<BrokerFaultKind> = new Set(['topics', 'fork', '
 
 /** Removes the faults and workloads that the checks cannot follow through the loss of the logs' ends. */
 export function beforeLostLogs(options: BrokerSimOptions): BrokerSimOptions {
-  // A clock that is days ahead rolls the registry's segment, and these runs cannot check a compacted registry.
-  const isKept = (kind: BrokerFaultKind): boolean =>
-    !DATA_LOSSES.has(kind) && (options.schemas === undefined || kind !== 'clock-jump')
-  const faults: BrokerFaultKind[] = [...options.faults.filter(isKept), 'isolate']
+  const faults: BrokerFaultKind[] = [...options.faults.filter((kind) => !DATA_LOSSES.has(kind)), 'isolate']
   if (options.tiering === undefined) return { ...options, faults }
   const kept = faults.filter((kind) => !TOPIC_CHANGES.has(kind))
   return { ...options, faults: kept, compactedPartitionCount: 0, transactionEveryMs: 0 }

@@ -53,9 +53,12 @@ export class RecoveryPromises {
         const content = this.#observer.contentOf(broker, group)
         // TieringObserver checks that the bucket has the batches below the local start.
         const localStart = this.#tiering === null || group === METADATA_GROUP ? 0 : broker.logStartOf(group)
-        const missing = promised.find(
-          (batch) => batch.base >= localStart && !isSame(content?.batchAt(batch.base) ?? null, batch),
-        )
+        // Compaction rewrites batches, but keeps their epochs. The observer checks the values of a compacted replica.
+        const isKept = (batch: BatchInfo): boolean =>
+          this.#observer.isCompacted(group)
+            ? content?.batches[content.indexAt(batch.base)]?.epoch === batch.epoch
+            : isSame(content?.batchAt(batch.base) ?? null, batch)
+        const missing = promised.find((batch) => batch.base >= localStart && !isKept(batch))
         assertInvariant(
           missing === undefined,
           'recovery-keeps-promise',
@@ -116,6 +119,7 @@ export class RecoveryPromises {
       broker.supersede(group)
     }
     const kept = model?.ledger.batches.filter(({ end }) => end <= committedEnd) ?? []
+    this.#observer.compactedLedgerOf(group)?.truncate(committedEnd)
     this.#observer.forgetHistory(group, group === METADATA_GROUP)
     // The new replica of a partition that continues from the bucket knows only the producers of the newest batches.
     if (model !== undefined)
@@ -124,9 +128,9 @@ export class RecoveryPromises {
 
   /** The end of the committed batches that the broker has on disk, or has removed from it. */
   #committedEnd(broker: SimBroker, group: string): number {
-    const committed = new Map(this.#observer.ledgers.get(group)?.batches.map((batch) => [batch.base, batch]))
+    const ledger = this.#observer.compactedLedgerOf(group) ?? this.#observer.ledgers.get(group)
     const log = this.#durableLog(broker, group)
-    return log?.batches.findLast((batch) => isSame(committed.get(batch.base) ?? null, batch))?.end ?? log?.start ?? 0
+    return log?.batches.findLast((batch) => ledger?.has(batch))?.end ?? log?.start ?? 0
   }
 
   #durableLog(broker: SimBroker, group: string): LogImage | null {

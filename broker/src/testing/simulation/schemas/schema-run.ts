@@ -44,8 +44,7 @@ export class SchemaRun {
     this.#random = cluster.world.random(141)
     this.#history = new SchemaHistory(() => observer.compactedLedgerOf(this.#group)?.batches ?? [])
     this.#requests = new SchemaRequests(cluster, this.#history, this.coverage)
-    // A disaster loses committed batches, so such a run keeps no ledger and compacts nothing.
-    if (!cluster.options.hasDisaster) observer.compactedTopics.add(SCHEMAS_TOPIC)
+    observer.compactedTopics.add(SCHEMAS_TOPIC)
     observer.onReplicaWatched = (partition) => {
       if (partition.topic === SCHEMAS_TOPIC) this.#group = groupOf(partition)
     }
@@ -60,10 +59,9 @@ export class SchemaRun {
   }
 
   start(): void {
-    const { brokers, options } = this.#cluster
+    const { brokers } = this.#cluster
     this.#isRunning = true
     this.#repeat(2 * this.#options.requestEveryMs, () => void this.#sendRandomRequest())
-    if (options.hasDisaster) return
     this.#repeat(2 * DAY_EVERY_MS, () => {
       for (const { clock } of brokers.values()) clock.shift(DAY_MS)
     })
@@ -82,6 +80,7 @@ export class SchemaRun {
       isDone = true
     })
     await world.run(() => isDone || world.now > deadlineMs)
+    // A disaster loses batches on which responses were based.
     if (!options.hasDisaster) world.check(() => this.#history.check())
     if (!isDone) world.violate('progress-after-healing', 'the schema registry does not serve every broker')
     this.#countCompactedBatches()
