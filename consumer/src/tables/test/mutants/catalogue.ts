@@ -25,6 +25,7 @@ const TRAILS = 'round-trails.ts'
 const SYNC = 'table-sync.ts'
 const KEY_MAP = '../upserts/key-map.ts'
 const UPSERTS = '../upserts/upsert-rounds.ts'
+const UPSERT_ROUND = '../writer/upsert-round.ts'
 
 const OVERLAP: Partial<SimOptions> = { writerCount: 3 }
 const NEW_TYPES: Partial<SimOptions> = { writerCount: 3, changesTypes: true, hasForeignEngine: true }
@@ -32,6 +33,8 @@ const FOREIGN: Partial<SimOptions> = { hasForeignEngine: true }
 const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: false, hidesContent: true }
 const SNAPSHOTS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: true }
 const RACES: Focus = { upsert: { writerCount: 3, faultRate: 0, keepsFence: true } }
+const LOST_RECORDS: Focus = { upsert: { logChange: 'lost-records' } }
+const TRUNCATIONS: Focus = { upsert: { logChange: 'source-truncations' } }
 
 const COMMIT_MUTANTS: readonly Mutant[] = [
   defineMutant('overwrites-a-version', 'iceberg#14425', COMMIT, '{ ifAbsent: true }', '{}', OVERLAP),
@@ -175,6 +178,31 @@ const UPSERT_MUTANTS: readonly Mutant[] = [
   defineMutant('forgets-the-tombstone-of-a-moved-key', OWN, UPSERTS, 'entries.length === 0', 'true', {
     upsert: { logChange: 'added-partitions', taskRecordCount: 1 },
   }),
+  defineMutant(
+    'keeps-the-rows-of-lost-records',
+    OWN,
+    UPSERT_ROUND,
+    'offset >= loss.startOffset',
+    'false',
+    LOST_RECORDS,
+  ),
+  defineMutant(
+    'does-not-restore-the-rows-that-lost-records-replaced',
+    OWN,
+    UPSERT_ROUND,
+    'await this.#reread({ ...draft, view }, startOffsets)',
+    '{ ...draft, view }',
+    LOST_RECORDS,
+  ),
+  defineMutant('keeps-truncated-rows', OWN, UPSERTS, 'added.size === 0', 'true', TRUNCATIONS),
+  defineMutant(
+    'adds-rows-from-before-a-truncation',
+    OWN,
+    '../upserts/resolution.ts',
+    'this.#truncations.size === 0',
+    'true',
+    TRUNCATIONS,
+  ),
 ]
 
 export const TABLE_MUTANTS: readonly Mutant[] = [

@@ -20,11 +20,14 @@ import { runWriter } from './sim-clients.ts'
 import { type SimBucket, SimStore } from './sim-store.ts'
 import { check, SimProcess, SimWorld } from './sim-world.ts'
 
+/** With `source-truncations`, the records are Debezium's events. */
+const LOG_CHANGES = ['none', 'compaction', 'added-partitions', 'lost-records', 'source-truncations'] as const
+
 export interface UpsertOptions {
   readonly writerCount: number
   readonly faultRate: number
   readonly taskRecordCount: number
-  readonly logChange: 'none' | 'compaction' | 'added-partitions'
+  readonly logChange: (typeof LOG_CHANGES)[number]
   /** Whether commits leave the fence alone, like another engine's. Otherwise it hides most races between writers. */
   readonly keepsFence: boolean
 }
@@ -43,7 +46,7 @@ const CATCH_UP_ROUND_COUNT_MAX = 200
 export class UpsertSimulation {
   readonly #world: SimWorld
   readonly #options: UpsertOptions
-  readonly #log = new KeyedLog()
+  readonly #log: KeyedLog
   readonly #store = new InterceptedStore()
   readonly #table = testContext(this.#store)
   readonly #bucket: SimBucket
@@ -59,10 +62,11 @@ export class UpsertSimulation {
       writerCount: random.between(1, 3),
       faultRate: random.pick([0, 0.001, 0.003]),
       taskRecordCount: random.pick([4, 1000]),
-      logChange: random.pick(['none', 'compaction', 'added-partitions'] as const),
+      logChange: random.pick(LOG_CHANGES),
       keepsFence: random.chance(0.5),
       ...focus,
     }
+    this.#log = new KeyedLog(this.#options.logChange === 'source-truncations' ? 'debezium' : 'none')
     this.#bucket = {
       store: this.#store,
       faultRate: this.#options.faultRate,
@@ -101,6 +105,9 @@ export class UpsertSimulation {
       this.#log.append(random.below(KEY_COUNT), random.chance(0.25))
       if (logChange === 'compaction' && random.chance(0.1)) this.#log.compact()
       if (logChange === 'added-partitions' && random.chance(0.02)) this.#log.addPartition()
+      const partition = random.below(this.#log.partitionCount)
+      if (logChange === 'lost-records' && random.chance(0.04)) this.#log.loseRecords(partition, random.between(1, 12))
+      if (logChange === 'source-truncations' && random.chance(0.04)) this.#log.truncateSource(partition)
       if (random.chance(0.01)) this.#declaredFields = random.pick(['id:double', 'id:long'])
       const index = random.below(writerCount)
       const { process, keyCache } = this.#writers[index]!
@@ -136,7 +143,10 @@ export class UpsertSimulation {
     })
   }
 
-  /** Until the table is current, a key is exempt if it has unread records, or if its tombstone may have been missed. */
+  /**
+   * Until the table is current, a key is exempt if it has unread records, if its tombstone may have been missed, or if
+   * the log has lost records since the checkpoint.
+   */
   async #checkRows(isCurrent: boolean): Promise<void> {
     const head = (await loadHead(this.#store))!
     this.#headVersion = head.version
@@ -144,10 +154,11 @@ export class UpsertSimulation {
     const rows = await readTable(this.#table)
     const ids = new Map(rows.map((row) => [row['_key'], idOf(row)]))
     check(ids.size === rows.length, 'one-row-per-key', () => `version ${head.version}`)
+    const isOutdated = this.#log.hasLostRecordsSince(checkpoint.leaderEpochs)
     for (const [key, history] of this.#log.histories) {
-      const { id, isCompacted } = history.at(-1)!
+      const { id = null, isCompacted = false } = history.at(-1) ?? {}
       const isRead = history.every(({ partition, offset }) => offset < nextOffsetOf(checkpoint, partition))
-      if (!isCurrent && (!isRead || isCompacted)) continue
+      if (!isCurrent && (!isRead || isCompacted || isOutdated)) continue
       const found = ids.get(key) ?? null
       check(found === id, 'rows-equal-model', () => `${key} has ${found} instead of ${id} in version ${head.version}`)
     }
@@ -202,7 +213,7 @@ export class UpsertSimulation {
       log,
       limits: { taskCount: 2, taskBytes: this.#options.taskRecordCount },
       declaredFields: () => this.#declaredFields,
-      settings: () => ({ ...DEFAULT_TABLE_SETTINGS, mode: 'upsert' }),
+      settings: () => ({ ...DEFAULT_TABLE_SETTINGS, mode: 'upsert', envelope: this.#log.envelope }),
       encode: (request, baseVersion) => encodeSplits(request, { ...context, baseVersion }),
       merge: (files, baseVersion) => mergeFiles(files, { ...context, baseVersion }),
       rewrite: (request, baseVersion) => rewriteFiles(request, { ...context, baseVersion }),
