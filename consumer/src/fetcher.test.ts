@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, it } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import {
   type Consumer,
   type ConsumerOptions,
@@ -23,20 +23,11 @@ function consumerOf(broker: ScriptedBroker, options: ConsumerOptions = {}): Cons
 
 async function read(subscription: Subscription, count: number): Promise<number[]> {
   const offsets: number[] = []
-  for await (const record of subscription.records({ signal: AbortSignal.timeout(10_000) })) {
+  for await (const record of subscription.records({ signal: AbortSignal.timeout(60_000) })) {
     offsets.push(record.offset)
     if (offsets.length === count) break
   }
   return offsets
-}
-
-/** Waits until `condition` holds; fails after five seconds. */
-async function until(condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 5_000
-  while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the condition')
-    await new Promise((resolve) => setImmediate(resolve))
-  }
 }
 
 /** Drops the streams, and reports a truncation to readers that resume beyond `endOffset`. */

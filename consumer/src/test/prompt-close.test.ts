@@ -15,14 +15,17 @@ test('a member of a group closes when its last record is processed, without wait
     closeTimeoutMs: NEVER_MS,
   })
   let begun = false
+  const finished = Promise.withResolvers<void>()
   const running = member.subscription.run({
     handler: async () => {
       begun = true
-      await new Promise((resolve) => setTimeout(resolve, 200))
+      await finished.promise
     },
   })
   await until(() => begun, 'a record is being processed')
-  await completes(member.subscription.close(), 'close')
+  const closing = member.subscription.close()
+  finished.resolve()
+  await completes(closing, 'close')
   await running
   const committed = await world.committed(4)
   assert.equal(

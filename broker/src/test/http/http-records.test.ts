@@ -154,15 +154,20 @@ test('a partition is read from an offset, an end or a timestamp, with optional l
   assert.deepEqual(await offsets('from=2026-01-14T01:30:00Z'), [1, 2])
   assert.deepEqual(await offsets('from=2026-01-14T04:30:00%2B02:00'), [2])
   assert.deepEqual(await offsets('from=latest'), [])
-  const [found] = await Promise.all([
-    offsets('from=latest&waitMs=30000'),
-    new Promise((resolve) => setTimeout(resolve, 100)).then(() =>
-      write('times', { records: [{ partition: 1, value: 'late' }] }),
-    ),
-  ])
-  assert.deepEqual(found, [3])
+  // A record that arrives before the request is not after `latest`, so write until the request has ended.
+  const waiting = offsets('from=latest&waitMs=30000&limit=1')
+  let hasEnded = false
+  const written: number[] = []
+  void waiting.finally(() => (hasEnded = true))
+  await until(async () => {
+    await write('times', { records: [{ partition: 1, value: 'late' }] })
+    written.push(3 + written.length)
+    return hasEnded
+  })
+  const [found] = await waiting
+  assert.ok(written.includes(Number(found)), `${found}`)
   for (const [query, status, text] of [
-    ['from=99', 404, /offset 99/],
+    ['from=99999', 404, /offset 99999/],
     ['from=2026-02-30', 400, /2026-02-30/],
     ['from=2026-01-14T03:07', 400, /with its zone/],
     ['partition=7', 404, /no partition 7/],

@@ -207,10 +207,10 @@ test('a request pipelined behind the last authentication step waits for it', asy
 })
 
 test('only the same user can re-authenticate, and a password change ends the session', async (t) => {
-  const { connect, callers, authentication } = await start(t, { sessionMsMax: 3_000 })
+  const { connect, callers, authentication } = await start(t, { sessionMsMax: 600_000 })
   const client = await connect()
   const { sessionLifetimeMs } = await logIn(client)
-  assert.ok(sessionLifetimeMs > 2_000 && sessionLifetimeMs <= 3_000)
+  assert.ok(sessionLifetimeMs > 540_000 && sessionLifetimeMs <= 600_000)
   assert.equal((await logIn(client)).errorCode, 0)
   await client.call(Metadata, 9, {})
   const changing = await connect()

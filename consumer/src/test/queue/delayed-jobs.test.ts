@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
+import { NEVER_MS } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 
 let broker: TestBroker
@@ -22,16 +23,17 @@ test('a delayed job is delivered when it is due, after one that was put later', 
   await using jobs = createQueue<string>(client, 'reminders')
   await jobs.put('first')
   await (await jobs.take()).done()
-  const startMs = Date.now()
-  await jobs.put('later', { delayMs: 1000, key: 'k', headers: { kind: 'x' } })
+  await jobs.put('much later', { delayMs: NEVER_MS })
   await jobs.put('now')
   assert.equal((await jobs.stats()).scheduled, 1)
   const now = await jobs.take()
+  const startMs = Date.now()
+  await jobs.put('later', { delayMs: 1000, key: 'k', headers: { kind: 'x' } })
   const later = await jobs.take()
   const tookMs = Date.now() - startMs
   assert.deepEqual([now.value, later.value, later.key, later.headers[0]?.key], ['now', 'later', 'k', 'kind'])
   assert.ok(tookMs >= 1000, `${tookMs} ms`)
-  assert.equal((await jobs.stats()).scheduled, 0)
+  assert.equal((await jobs.stats()).scheduled, 1)
 })
 
 test('a cancelled job is not delivered, and a job with the same id replaces a pending one', async () => {

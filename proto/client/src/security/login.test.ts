@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
+import { until } from '@stratalog/test-support'
 import { accessFromEnvironment } from '../environment.ts'
 import { resolveClientOptions } from '../options.ts'
 import { ClientAuthenticator, type Credentials } from './login.ts'
@@ -51,12 +52,8 @@ test('a token is renewed before it expires, and the old one is used while renewa
   provide = async () => ({ token: tokenFor(-5, 'short') })
   const hasty = new ClientAuthenticator(() => provide())
   const short = await headerOf(hasty)
-  const deadlineMs = performance.now() + 5_000
   provide = async () => ({ token: 'next' })
-  while ((await headerOf(hasty)) === short) {
-    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the token to be renewed')
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
+  await until(async () => (await headerOf(hasty)) !== short, 'the token is renewed')
   assert.equal(await headerOf(hasty), 'Bearer next')
 })
 
