@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type Producer, TransactionOutcomeError } from '@stratalog/producer'
-import { until } from '@stratalog/test-support'
+import { eventually, until } from '@stratalog/test-support'
 import { type Consumer, createConsumer, type GroupSubscription, type Isolation } from '../index.ts'
 import { numbersIn, range } from './group/group-world.ts'
 
@@ -56,7 +56,8 @@ describe('a transaction', () => {
     await run(range(0, 12), false)
     await assert.rejects(run(range(12, 24), true), /on purpose/)
     await run([24], false)
-    assert.deepEqual(await valuesOf('whole'), [...range(0, 12), 24])
+    // An abort runs in the background, and later records wait for it.
+    await eventually(async () => assert.deepEqual(await valuesOf('whole'), [...range(0, 12), 24]))
   })
 
   test('that is streamed and then aborted is visible only to read-uncommitted consumers', ['flowed'], async () => {
@@ -69,7 +70,7 @@ describe('a transaction', () => {
     })
     await assert.rejects(work, /on purpose/)
     await write('flowed', [100])
-    assert.deepEqual(await valuesOf('flowed'), [100])
+    await eventually(async () => assert.deepEqual(await valuesOf('flowed'), [100]))
     const all = await valuesOf('flowed', 'uncommitted')
     assert.ok(all.length > 1 && all.includes(100))
   })

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
+import { until } from '@stratalog/test-support'
 import {
   type Consumer,
   type ConsumerRecord,
@@ -16,8 +17,16 @@ export function range(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, index) => from + index)
 }
 
+/** A commit returns before its markers are written. A reader that stops at the end must wait for them. */
+export async function untilCommitsAreVisible(client: Client): Promise<void> {
+  const isApplied = async (): Promise<boolean> =>
+    (await client.admin.transactions.list()).transactions.every(({ state }) => state !== 'committing')
+  await until(isApplied, 'the markers of the committed transactions')
+}
+
 /** All values of a topic up to its end, as numbers in ascending order. */
 export async function numbersIn(client: Client, topic: string, isolation: Isolation = 'committed'): Promise<number[]> {
+  await untilCommitsAreVisible(client)
   await using consumer = createConsumer(client, { isolation })
   const subscription = await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })
   const values: number[] = []

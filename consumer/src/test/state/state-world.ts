@@ -6,6 +6,7 @@ import { type Client, createClient, SILENT_LOGGER, StratalogError } from '@strat
 import { createProducer, jsonSerde, type Producer, STRING_SERDE } from '@stratalog/producer'
 import { until } from '@stratalog/test-support'
 import { type Consumer, createConsumer } from '../../index.ts'
+import { untilCommitsAreVisible } from '../group/group-world.ts'
 
 const SERDES = { keySerde: STRING_SERDE, valueSerde: jsonSerde<number>() }
 /** A multiple of every window size in the tests. */
@@ -78,6 +79,7 @@ export class StateWorld implements AsyncDisposable {
 
   /** The committed records of a topic; partition by partition, in order. */
   async read(topic: string): Promise<[string, number | null][]> {
+    await untilCommitsAreVisible(this.client)
     await using consumer = createConsumer(this.client, SERDES)
     const records = await Array.fromAsync(await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' }))
     return records.sort((a, b) => a.partition - b.partition).map(({ key, value }) => [key!, value])
