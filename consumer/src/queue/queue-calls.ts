@@ -3,9 +3,9 @@
  * is closed.
  */
 import { setMaxListeners } from 'node:events'
-import { type Client, onAbort } from '@stratalog/client'
+import type { Client } from '@stratalog/client'
 import { isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
-import { retrying } from '@stratalog/proto/waiting'
+import { AbortScope, retrying } from '@stratalog/proto/waiting'
 import { ChangeSignal } from '../change-signal.ts'
 
 export class QueueCalls {
@@ -47,13 +47,8 @@ export class QueueCalls {
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     if (signal === undefined) return await work(this.ended)
-    const combined = new AbortController()
-    const listenerRemovers = [signal, this.ended].map((each) => onAbort(each, (error) => combined.abort(error)))
-    try {
-      return await work(combined.signal)
-    } finally {
-      for (const removeListener of listenerRemovers) removeListener()
-    }
+    using combined = new AbortScope(signal, this.ended)
+    return await work(combined.signal)
   }
 
   /** Repeats an idempotent attempt after retriable errors, for the client's `requestTimeoutMs`. */

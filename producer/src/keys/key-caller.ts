@@ -24,6 +24,7 @@ import {
   type stratalog,
 } from '@stratalog/proto'
 import { addSequence, crc32c } from '@stratalog/proto/records'
+import { AbortScope } from '@stratalog/proto/waiting'
 import { sequenceReusedError } from '../error-action.ts'
 import { AppendTurns, type Identity } from './append-turns.ts'
 import { type KeyCall, type KeyResponse, KeyStream, type Operation } from './key-stream.ts'
@@ -126,7 +127,7 @@ export class KeyCaller {
   }
 
   async append(call: KeyCall, append: stratalog.v1.AppendKeyRequest.$Properties, bytes: number): Promise<KeyResponse> {
-    const turns = this.#turns.get(call.topic) ?? this.#turns.set(call.topic, new AppendTurns()).get(call.topic)!
+    const turns = this.#turns.get(call.topic) ?? this.#turns.getOrInsert(call.topic, new AppendTurns())
     let hasTurn = turns.tryBegin()
     let identity = hasTurn ? turns.takeIdentity() : undefined
     /** Whether an attempt with this identity may have been written, or may still be. */
@@ -206,17 +207,12 @@ export class KeyCaller {
     { topic, deadlineMs, signal }: KeyCall,
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
-    const ended = new AbortController()
+    using ended = new AbortScope(signal, this.#closed)
     const onTimeout = (): void =>
       ended.abort(new StratalogError('REQUEST_TIMED_OUT', 'the call did not complete within timeoutMs', { topic }))
-    const cleanUps = [signal, this.#closed].map((each) => onAbort(each, (error) => ended.abort(error)))
-    cleanUps.push(startDeadline(deadlineMs - performance.now(), onTimeout))
-    try {
-      throwIfAborted(ended.signal)
-      return await work(ended.signal)
-    } finally {
-      for (const cleanUp of cleanUps) cleanUp()
-    }
+    ended.defer(startDeadline(deadlineMs - performance.now(), onTimeout))
+    throwIfAborted(ended.signal)
+    return await work(ended.signal)
   }
 
   async #readOnce(

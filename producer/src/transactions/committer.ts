@@ -13,8 +13,9 @@
  * Invariant: a transaction is retried only when it is certain that its last attempt can never commit.
  * Invariant: an identity whose outcome is unknown is not reused.
  */
-import { type Logger, onAbort, throwIfAborted, withAbort } from '@stratalog/client'
+import { type Logger, throwIfAborted, withAbort } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
+import { AbortScope } from '@stratalog/proto/waiting'
 import type { ProducerConfig } from '../config.ts'
 import type { EncodedBatch } from '../producer-batch.ts'
 import type { AtomicBatches } from './atomic-batches.ts'
@@ -95,25 +96,22 @@ export class Committer {
     if (batches.length === 0 && offsets.length === 0) return []
     const startedMs = writers.environment.now()
     const [first] = batches
-    const { signal, stop } = this.#withDeadline(commit.signal)
-    try {
-      if (first !== undefined && batches.length === 1 && offsets.length === 0) {
-        const ends = await atomicBatches.write(first, startedMs, signal)
-        if (ends !== null) return ends
-      }
-      let identity = await identities.take(timeoutMs, signal)
-      for (let attempt = 1; ; attempt++) {
-        const writer = new BatchWriter(writers, { identity })
-        writer.write(attempt === 1 ? batches : batches.map(copyOf), startedMs)
-        const aborted = await this.#tryCommit(writer, identity, { ...commit, signal }, startedMs)
-        if (aborted === null) return writer.ends
-        const isLast = attempt === ATTEMPTS_MAX || writers.environment.now() - startedMs >= config.deliveryTimeoutMs
-        if (isLast && aborted.nextIdentity !== null) identities.put(aborted.nextIdentity)
-        if (isLast) throw aborted.error
-        identity = aborted.nextIdentity ?? (await identities.take(timeoutMs, signal))
-      }
-    } finally {
-      stop()
+    using deadline = this.#withDeadline(commit.signal)
+    const { signal } = deadline
+    if (first !== undefined && batches.length === 1 && offsets.length === 0) {
+      const ends = await atomicBatches.write(first, startedMs, signal)
+      if (ends !== null) return ends
+    }
+    let identity = await identities.take(timeoutMs, signal)
+    for (let attempt = 1; ; attempt++) {
+      const writer = new BatchWriter(writers, { identity })
+      writer.write(attempt === 1 ? batches : batches.map(copyOf), startedMs)
+      const aborted = await this.#tryCommit(writer, identity, { ...commit, signal }, startedMs)
+      if (aborted === null) return writer.ends
+      const isLast = attempt === ATTEMPTS_MAX || writers.environment.now() - startedMs >= config.deliveryTimeoutMs
+      if (isLast && aborted.nextIdentity !== null) identities.put(aborted.nextIdentity)
+      if (isLast) throw aborted.error
+      identity = aborted.nextIdentity ?? (await identities.take(timeoutMs, signal))
     }
   }
 
@@ -123,20 +121,13 @@ export class Committer {
     identity: TransactionIdentity,
     commit: Commit,
   ): Promise<readonly WrittenEnd[]> {
-    const { signal, stop } = this.#withDeadline(commit.signal)
-    try {
-      const aborted = await this.#tryCommit(
-        writer,
-        identity,
-        { ...commit, signal },
-        this.#options.writers.environment.now(),
-      )
-      if (aborted === null) return writer.ends
-      if (aborted.nextIdentity !== null) this.#options.identities.put(aborted.nextIdentity)
-      throw aborted.error
-    } finally {
-      stop()
-    }
+    using deadline = this.#withDeadline(commit.signal)
+    const { signal } = deadline
+    const startedMs = this.#options.writers.environment.now()
+    const aborted = await this.#tryCommit(writer, identity, { ...commit, signal }, startedMs)
+    if (aborted === null) return writer.ends
+    if (aborted.nextIdentity !== null) this.#options.identities.put(aborted.nextIdentity)
+    throw aborted.error
   }
 
   /**
@@ -215,9 +206,8 @@ export class Committer {
     deadlineMs: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const stage = (each: TransactionOffsets): Promise<void> => {
-      return each.stage(transactionOf(identity), Math.max(1, deadlineMs - this.#options.writers.environment.now()))
-    }
+    const stage = (each: TransactionOffsets): Promise<void> =>
+      each.stage(transactionOf(identity), Math.max(1, deadlineMs - this.#options.writers.environment.now()))
     const independent = Promise.all(offsets.filter(({ isIndependent }) => isIndependent).map(stage))
     // Avoids an unhandled rejection: the caller may already have received another error.
     independent.catch(() => {})
@@ -254,19 +244,15 @@ export class Committer {
   }
 
   /** Returns a signal that aborts with `outer`, or when the delivery timeout expires. */
-  #withDeadline(outer: AbortSignal): { readonly signal: AbortSignal; readonly stop: () => void } {
+  #withDeadline(outer: AbortSignal): AbortScope {
     const { writers, config } = this.#options
-    const controller = new AbortController()
-    const stopListening = onAbort(outer, (error) => controller.abort(error))
+    const scope = new AbortScope(outer)
     const cancel = writers.environment.after(config.deliveryTimeoutMs + DEADLINE_GRACE_MS, () => {
       const text = `it could not be written within ${config.deliveryTimeoutMs} ms`
-      controller.abort(new StratalogError('DELIVERY_TIMED_OUT', text))
+      scope.abort(new StratalogError('DELIVERY_TIMED_OUT', text))
     })
-    const stop = (): void => {
-      cancel()
-      stopListening()
-    }
-    return { signal: controller.signal, stop }
+    scope.defer(cancel)
+    return scope
   }
 }
 

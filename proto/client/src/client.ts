@@ -27,7 +27,7 @@ import {
   TransactionsService,
   VERSION,
 } from '@stratalog/proto'
-import { onAbort } from '@stratalog/proto/waiting'
+import { AbortScope } from '@stratalog/proto/waiting'
 import { type RegistryTransport, retryRequest, SchemaRegistryClient } from '@stratalog/registry/client'
 import { AdminClient } from './admin/admin-client.ts'
 import { runInBackground } from './background.ts'
@@ -321,54 +321,47 @@ export class Client implements AsyncDisposable, RpcCaller {
     options: ClientCallOptions,
   ): Promise<ResponseOut> {
     const { broker: targetBroker, signal, timeoutMs = this.options.requestTimeoutMs } = options
-    const abortController = new AbortController()
-    const removeCloseListener = onAbort(this.#closing.signal, (error) => abortController.abort(error))
-    const removeAbortListener = onAbort(signal, (error) => abortController.abort(error))
-    try {
-      if (abortController.signal.aborted) throw abortController.signal.reason
-      const startedMs = performance.now()
-      const deadlineMs = startedMs + timeoutMs
-      const isRepeatable = IDEMPOTENT_CALLS.has(method.path)
-      const callBrokers = () =>
-        callAnyBroker(
-          targetBroker === undefined ? this.#candidates() : [targetBroker],
-          async (broker, attemptSignal, mayBegin) => {
-            const remainingMs = deadlineMs - performance.now()
-            const replacedError = this.#history.errorOf(broker)
-            if (replacedError !== null) return { error: replacedError, sent: false }
-            const connections = this.#pool.get(broker, 'call')
-            const result = await callOnce(connections, method, request, remainingMs, attemptSignal, mayBegin)
-            const history = historyIn(result)
-            const error = history && (await this.#history.check(broker, history))
-            if (error) return { error, sent: false }
-            // The broker may be cut off from the others, so a retry begins elsewhere.
-            if (targetBroker === undefined && lacksLeader(method.path, result))
-              this.#markLackingLeaders(formatAddress(broker))
-            return result
-          },
-          {
-            repeatable: isRepeatable,
-            mayTryAnother: (failure) => mayTryAnother(failure, isRepeatable),
-            signal: abortController.signal,
-          },
-        )
-      let outcome = await callBrokers()
-      // If the session has expired, retry once with a new token. Do not retry if the broker was already executing the
-      // call, because it may have taken effect.
-      const hasExpired =
-        'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
-      if (hasExpired) outcome = await callBrokers()
-      if (targetBroker === undefined && !abortController.signal.aborted) this.#trackOutage(outcome, startedMs)
-      if ('error' in outcome) throw outcome.error
-      if (targetBroker === undefined && outcome.broker !== undefined) {
-        this.#preferredBroker = outcome.broker
-        if (this.#silentBrokers.size > 0) this.#silentBrokers.delete(formatAddress(outcome.broker))
-      }
-      return outcome.response
-    } finally {
-      removeCloseListener()
-      removeAbortListener()
+    using abortController = new AbortScope(this.#closing.signal, signal)
+    if (abortController.signal.aborted) throw abortController.signal.reason
+    const startedMs = performance.now()
+    const deadlineMs = startedMs + timeoutMs
+    const isRepeatable = IDEMPOTENT_CALLS.has(method.path)
+    const callBrokers = () =>
+      callAnyBroker(
+        targetBroker === undefined ? this.#candidates() : [targetBroker],
+        async (broker, attemptSignal, mayBegin) => {
+          const remainingMs = deadlineMs - performance.now()
+          const replacedError = this.#history.errorOf(broker)
+          if (replacedError !== null) return { error: replacedError, sent: false }
+          const connections = this.#pool.get(broker, 'call')
+          const result = await callOnce(connections, method, request, remainingMs, attemptSignal, mayBegin)
+          const history = historyIn(result)
+          const error = history && (await this.#history.check(broker, history))
+          if (error) return { error, sent: false }
+          // The broker may be cut off from the others, so a retry begins elsewhere.
+          if (targetBroker === undefined && lacksLeader(method.path, result))
+            this.#markLackingLeaders(formatAddress(broker))
+          return result
+        },
+        {
+          repeatable: isRepeatable,
+          mayTryAnother: (failure) => mayTryAnother(failure, isRepeatable),
+          signal: abortController.signal,
+        },
+      )
+    let outcome = await callBrokers()
+    // If the session has expired, retry once with a new token. Do not retry if the broker was already executing the
+    // call, because it may have taken effect.
+    const hasExpired =
+      'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
+    if (hasExpired) outcome = await callBrokers()
+    if (targetBroker === undefined && !abortController.signal.aborted) this.#trackOutage(outcome, startedMs)
+    if ('error' in outcome) throw outcome.error
+    if (targetBroker === undefined && outcome.broker !== undefined) {
+      this.#preferredBroker = outcome.broker
+      if (this.#silentBrokers.size > 0) this.#silentBrokers.delete(formatAddress(outcome.broker))
     }
+    return outcome.response
   }
 
   #newHistoryTracker(): HistoryTracker {
@@ -411,8 +404,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     const rankOf = (broker: BrokerAddress): number => standbys.indexOf(formatAddress(broker))
     const bootstrap = this.options.bootstrap.toSorted((a, b) => rankOf(a) - rankOf(b))
     for (const broker of [...preferred, ...bootstrap, ...this.metadata.brokers]) {
-      const name = formatAddress(broker)
-      if (!byName.has(name)) byName.set(name, broker)
+      byName.getOrInsert(formatAddress(broker), broker)
     }
     for (const [name, markedMs] of this.#silentBrokers) {
       if (performance.now() - markedMs > SILENT_MARK_MS) this.#silentBrokers.delete(name)

@@ -53,3 +53,22 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
     })
   })
 }
+
+/** A controller that also aborts with the {@link abortError} of any of the given signals, until it is disposed. */
+export class AbortScope extends AbortController implements Disposable {
+  readonly #cleanUps: (() => void)[]
+
+  constructor(...signals: readonly (AbortSignal | undefined)[]) {
+    super()
+    this.#cleanUps = signals.map((signal) => onAbort(signal, (error) => this.abort(error)))
+  }
+
+  /** Calls `cleanUp` on disposal, for example to cancel a timer. */
+  defer(cleanUp: () => void): void {
+    this.#cleanUps.push(cleanUp)
+  }
+
+  [Symbol.dispose](): void {
+    for (const cleanUp of this.#cleanUps) cleanUp()
+  }
+}

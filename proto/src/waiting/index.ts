@@ -1,5 +1,5 @@
 /** Abortable waits and retry backoff for all packages. Internal: not part of the public API. */
-export { abortError, delay, onAbort, throwIfAborted, whenAborted, withAbort } from './abort.ts'
+export { AbortScope, abortError, delay, onAbort, throwIfAborted, whenAborted, withAbort } from './abort.ts'
 export {
   type BackoffOptions,
   backoffDelayMs,

@@ -23,7 +23,7 @@ import {
   type stratalog,
   TransactionsService,
 } from '@stratalog/proto'
-import { backoffDelayMs, delay, onAbort, RETRY_BACKOFF } from '@stratalog/proto/waiting'
+import { AbortScope, backoffDelayMs, delay, RETRY_BACKOFF } from '@stratalog/proto/waiting'
 import type { CallOptions, RetriedCallOptions } from '../admin/admin-types.ts'
 import { checkedInteger } from '../option-check.ts'
 import type { CallOutcome } from './any-broker-call.ts'
@@ -104,9 +104,8 @@ export async function retryUntilTimeout<Result>(
 
 /** Errors: CANCELLED, CLIENT_CLOSED. */
 export async function waitToRetry(client: RpcCaller, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
-  const waiting = new AbortController()
-  const removers = [signal, client.closing].map((each) => onAbort(each, (error) => waiting.abort(error)))
-  await delay(waitMs, waiting.signal).finally(() => removers.map((remove) => remove()))
+  using waiting = new AbortScope(signal, client.closing)
+  await delay(waitMs, waiting.signal)
 }
 
 /** Sends a request that may be repeated after the broker has rejected it. Errors: the same as for Client.call. */

@@ -6,7 +6,7 @@
  * different broker, but never because of silence alone, which is normal on a slow link.
  */
 import { StratalogError } from '@stratalog/proto'
-import { onAbort } from '@stratalog/proto/waiting'
+import { AbortScope } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
 /**
@@ -32,8 +32,7 @@ export interface RoleCall<T> {
 export async function callRoleHolder<T>(call: RoleCall<T>): Promise<T> {
   const { broker, attempt, findHolder, silentMs, signal } = call
   const name = formatAddress(broker)
-  const abortController = new AbortController()
-  const removeAbortListener = onAbort(signal, (error) => abortController.abort(error))
+  using abortController = new AbortScope(signal)
   let isChecking = false
   const checkHolder = async (): Promise<void> => {
     if (isChecking || silentMs(broker) < UNRESPONSIVE_AFTER_MS) return
@@ -49,7 +48,6 @@ export async function callRoleHolder<T>(call: RoleCall<T>): Promise<T> {
     return await attempt(abortController.signal)
   } finally {
     clearInterval(timer)
-    removeAbortListener()
     // Abort only if a lookup is in flight, because creating an error costs more than a typical call.
     if (isChecking) abortController.abort(new StratalogError('CANCELLED'))
   }

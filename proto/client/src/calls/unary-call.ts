@@ -8,7 +8,7 @@ import {
   type RpcMethod,
   StratalogError,
 } from '@stratalog/proto'
-import { abortError, onAbort, withAbort } from '@stratalog/proto/waiting'
+import { AbortScope, abortError, onAbort, withAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import type { ConnectionSet } from '../connection/connection-set.ts'
 import type { CallChannel } from '../connection/local-transport.ts'
@@ -43,8 +43,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   signal: AbortSignal,
   shouldSend: () => boolean = () => true,
 ): Promise<{ readonly response: ResponseOut } | CallFailure> {
-  const abortController = new AbortController()
-  const stopListening = onAbort(signal, (error) => abortController.abort(error))
+  using abortController = new AbortScope(signal)
   let timeoutReason = 'could not be reached in time'
   const cancelDeadline = startDeadline(timeoutMs, () => {
     const text = `broker ${formatAddress(connections.first.address)} ${timeoutReason} (${Math.round(timeoutMs)} ms)`
@@ -69,7 +68,6 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     stopRenewingCredentials?.()
     reservation?.release()
     cancelDeadline()
-    stopListening()
   }
 }
 

@@ -1,6 +1,6 @@
 /** Limits the time that a call waits for an asynchronous serializer or deserializer. */
 import { StratalogError } from '@stratalog/proto'
-import { onAbort, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
+import { AbortScope, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
 import { startDeadline } from '../deadline.ts'
 
 export interface SerdeWait {
@@ -17,15 +17,9 @@ export interface SerdeWait {
 export async function waitForSerde<T>(wait: SerdeWait, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   throwIfAborted(wait.signal)
   if (wait.timeoutMs <= 0) throw timeoutError(wait)
-  const controller = new AbortController()
-  const stopListening = onAbort(wait.signal, (error) => controller.abort(error))
-  const cancelDeadline = startDeadline(wait.timeoutMs, () => controller.abort(timeoutError(wait)))
-  try {
-    return await withAbort(work(controller.signal), controller.signal)
-  } finally {
-    cancelDeadline()
-    stopListening()
-  }
+  using scope = new AbortScope(wait.signal)
+  scope.defer(startDeadline(wait.timeoutMs, () => scope.abort(timeoutError(wait))))
+  return await withAbort(work(scope.signal), scope.signal)
 }
 
 function timeoutError({ topic, timeoutCode, outage }: SerdeWait): StratalogError {
