@@ -64,10 +64,8 @@ export function decodeCommittedOffsets(bytes: Uint8Array): CommittedOffsets[] | 
 function decodeLine(line: string): CommittedOffsets | null {
   const match = LINE.exec(line)
   if (match === null) return null
-  const [, topic, topicId, ...numbers] = match
-  const [partition, logStartOffset, committedEnd] = numbers.map(Number)
-  if (topic === undefined || topicId === undefined) return null
-  if (partition === undefined || logStartOffset === undefined || committedEnd === undefined) return null
+  const [, topic = '', topicId = '', ...numbers] = match
+  const [partition, logStartOffset, committedEnd] = numbers.map(Number) as [number, number, number]
   const isValid = Number.isSafeInteger(committedEnd) && logStartOffset <= committedEnd && partition <= 0x7fff_ffff
   return isValid ? { topic, topicId, partition, logStartOffset, committedEnd } : null
 }

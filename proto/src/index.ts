@@ -21,7 +21,7 @@ export {
   encodeCommittedOffsets,
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
-export { type TimeComparer, timeComparer } from './compare-times.ts'
+export { timeComparer } from './compare-times.ts'
 export { CONSEQUENCE_LABELS, CONSEQUENCES, type Consequence } from './consequences.ts'
 export { formatCount, joinFirst, pluralize } from './count-text.ts'
 export {

@@ -5,9 +5,6 @@
  * The middle is replaced by a note of its length, because the start of a message says what failed and the end says why.
  */
 
-/** Lone surrogates cannot be encoded in UTF-8, and decoders in other languages would reject the whole message. */
-const LONE_SURROGATES = /\p{Surrogate}/gu
-
 /** The space reserved for the note that replaces the middle. */
 const NOTE_LENGTH_MAX = 45
 
@@ -16,14 +13,11 @@ const NOTE_LENGTH_MAX = 45
  * @param lengthMax in characters, 60 or more.
  */
 export function shortText(text: string, lengthMax: number): string {
-  if (text.length <= lengthMax) return wellFormedText(text)
+  // Lone surrogates cannot be encoded in UTF-8, and decoders in other languages would reject the whole message.
+  if (text.length <= lengthMax) return text.toWellFormed()
   const keptLength = Math.max(0, lengthMax - NOTE_LENGTH_MAX)
   const tailLength = keptLength >> 2
   const cutLength = text.length - keptLength
   const head = text.slice(0, keptLength - tailLength)
-  return wellFormedText(`${head}… (${cutLength} characters omitted) …${text.slice(text.length - tailLength)}`)
-}
-
-function wellFormedText(text: string): string {
-  return text.replace(LONE_SURROGATES, '\ufffd')
+  return `${head}… (${cutLength} characters omitted) …${text.slice(text.length - tailLength)}`.toWellFormed()
 }

@@ -3,14 +3,10 @@ import { baseOffsetOf, isControl, isTransactional, producerIdOf } from './header
 import type { AbortedTransaction } from './transaction-marker.ts'
 
 export class AbortedBatches {
-  readonly #byProducer = new Map<number, AbortedTransaction[]>()
+  readonly #byProducer: ReadonlyMap<number, readonly AbortedTransaction[]>
 
   constructor(transactions: readonly AbortedTransaction[]) {
-    for (const transaction of transactions) {
-      const known = this.#byProducer.get(transaction.producerId)
-      if (known === undefined) this.#byProducer.set(transaction.producerId, [transaction])
-      else known.push(transaction)
-    }
+    this.#byProducer = Map.groupBy(transactions, ({ producerId }) => producerId)
   }
 
   /**

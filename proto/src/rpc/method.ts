@@ -2,6 +2,8 @@
  * RPC methods in the shape of grpc-js's `MethodDefinition`, shared by clients and brokers, without a gRPC
  * implementation.
  */
+
+import { bufferOf } from '../buffer-of.ts'
 import type { GatheredMessage } from './gathered-message.ts'
 
 /** `In` is what a sender gives (fields optional), `Out` what a receiver gets (defaults filled in). */
@@ -48,10 +50,7 @@ export function defineMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>(
 }
 
 function encoder<In>(type: MessageType<In, unknown>): (message: In) => Buffer {
-  return (message) => {
-    const bytes = type.encode(message).finish()
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  }
+  return (message) => bufferOf(type.encode(message).finish())
 }
 
 /** Casts an encoder's result to Buffer. This is safe because grpc-js uses only members that GatheredMessage has. */

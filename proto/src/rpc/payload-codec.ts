@@ -7,6 +7,7 @@
  * views of the received message.
  */
 import { stratalog } from '../../generated/messages.js'
+import { writeUnsignedVarint } from '../record-batch/varint.ts'
 import { GatheredMessage } from './gathered-message.ts'
 
 const WIRE_TYPE_LENGTH_DELIMITED = 2
@@ -55,12 +56,12 @@ function pushNested(
   const nestedBytes = encodedFields.length + payloadTagBytes + payloadBytes
   const prefix = Buffer.allocUnsafe(1 + varintBytes(nestedBytes) + encodedFields.length + payloadTagBytes)
   let position = writeTag(prefix, 0, field)
-  position = writeVarint(prefix, position, nestedBytes)
+  position = writeUnsignedVarint(prefix, position, nestedBytes)
   prefix.set(encodedFields, position)
   position += encodedFields.length
   if (payload !== null && payloadBytes > 0) {
     position = writeTag(prefix, position, payloadField)
-    writeVarint(prefix, position, payloadBytes)
+    writeUnsignedVarint(prefix, position, payloadBytes)
     pieces.push(prefix, payload)
   } else {
     pieces.push(prefix)
@@ -76,15 +77,4 @@ function varintBytes(value: number): number {
   let bytes = 1
   for (let remaining = value; remaining >= 128; remaining = Math.floor(remaining / 128)) bytes++
   return bytes
-}
-
-function writeVarint(target: Buffer, start: number, value: number): number {
-  let position = start
-  let remaining = value
-  while (remaining >= 128) {
-    target[position++] = (remaining % 128) | 128
-    remaining = Math.floor(remaining / 128)
-  }
-  target[position++] = remaining
-  return position
 }

@@ -2,11 +2,9 @@
 import { CorruptMessageError } from '../record-batch/corrupt-message-error.ts'
 import { type BatchHeader, readBatchHeader } from '../record-batch/header.ts'
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from '../record-batch/header-fields.ts'
-import { RECORD_BATCH_MAGIC, RECORD_BATCH_OVERHEAD_BYTES } from '../record-batch/layout.ts'
+import { MAGIC_POSITION, RECORD_BATCH_MAGIC, RECORD_BATCH_OVERHEAD_BYTES } from '../record-batch/layout.ts'
 import { verifyBatchCrc } from '../record-batch/validate.ts'
 import { isStratalogError } from '../stratalog-error.ts'
-
-const MAGIC_POSITION = 16
 
 /**
  * Returns the header of the batch at `at`, if the file has all of the batch. The buffer may end before the batch does.

@@ -67,8 +67,7 @@ function indexFrames(frames: IndexedFrame[]): { entries: JournalIndex['entries']
     if (frame.start !== expectedStart) gapStart ??= expectedStart
     expectedStart = frame.start + frame.sizeBytes
     for (const { token, ...entry } of frame.entries) {
-      if (!entries.has(token)) entries.set(token, [])
-      entries.get(token)!.push({ ...entry, followsLostFrame: gapStart !== null })
+      entries.getOrInsert(token, []).push({ ...entry, followsLostFrame: gapStart !== null })
     }
   }
   return { entries, gapStart }

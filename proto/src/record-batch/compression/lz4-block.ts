@@ -147,6 +147,6 @@ function readLength(source: Buffer, cursor: { at: number }, end: number, nibble:
   }
 }
 
-function lz4Error(reason: string, position: number): CorruptMessageError {
+export function lz4Error(reason: string, position: number): CorruptMessageError {
   return new CorruptMessageError(`lz4 ${reason}`, position)
 }

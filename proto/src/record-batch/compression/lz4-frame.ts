@@ -5,8 +5,7 @@
  * input must be exactly one frame; dictionaries are rejected.
  * Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
  */
-import { CorruptMessageError } from '../corrupt-message-error.ts'
-import { decompressLz4Block } from './lz4-block.ts'
+import { decompressLz4Block, lz4Error } from './lz4-block.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 const FRAME_MAGIC = 0x184d_2204
@@ -180,8 +179,4 @@ function headerOf(chunks: readonly Buffer[]): Buffer {
 
 function blockBytesOf(sizeCode: number): number {
   return 1 << (8 + 2 * sizeCode)
-}
-
-function lz4Error(reason: string, position: number): CorruptMessageError {
-  return new CorruptMessageError(`lz4 ${reason}`, position)
 }
