@@ -89,7 +89,6 @@ export type {
   RecordDeletionResult,
   ReplicaDescription,
   ReplicationFactorChange,
-  RetriedCallOptions,
   SplitQuery,
   SplitResult,
   TopicConfigChange,

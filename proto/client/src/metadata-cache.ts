@@ -49,6 +49,8 @@ type DescribeTopics = (
 /** The partitions to request in the next call, by topic; null = all of them. */
 type RequestedPartitions = Map<string, Set<number> | null>
 
+type WaitOptions = { readonly signal?: AbortSignal | undefined }
+
 /** A partition's leader, as reported in an error response from another broker. */
 export interface LeaderUpdate {
   readonly leader: BrokerAddress
@@ -143,10 +145,7 @@ export class MetadataCache {
    */
   async topic(
     name: string,
-    {
-      signal,
-      partition = null,
-    }: { readonly signal?: AbortSignal | undefined; readonly partition?: number | null } = {},
+    { signal, partition = null }: WaitOptions & { readonly partition?: number | null } = {},
   ): Promise<TopicMetadata> {
     throwIfAborted(signal)
     const cached = this.peekCurrent(name, partition)
@@ -170,11 +169,7 @@ export class MetadataCache {
    * Returns the partition's leader, describing the topic if necessary. Errors: UNKNOWN_TOPIC_OR_PARTITION,
    * LEADER_NOT_AVAILABLE, network errors.
    */
-  async leader(
-    topic: string,
-    partition: number,
-    options: { readonly signal?: AbortSignal | undefined } = {},
-  ): Promise<BrokerAddress> {
+  async leader(topic: string, partition: number, options: WaitOptions = {}): Promise<BrokerAddress> {
     const known = (await this.topic(topic, options)).partitions[partition]
     if (known?.leader) return known.leader
     await this.refresh([topic], options)
@@ -189,7 +184,7 @@ export class MetadataCache {
    * Refreshes the topics with a request that starts after this call, and resolves when its response is applied. Topics
    * that cannot be described are removed from the cache. Errors: network errors.
    */
-  refresh(topics: readonly string[], options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  refresh(topics: readonly string[], options: WaitOptions = {}): Promise<void> {
     if (this.#closing.signal.aborted) return Promise.reject(new StratalogError('CLIENT_CLOSED'))
     this.#nextRefresh ??= this.#enqueueRefresh()
     for (const topic of topics) this.#nextRefresh.wanted.set(topic, null)

@@ -213,9 +213,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   #wakeWaiters(): void {
-    const waiters = this.#drainWaiters
-    this.#drainWaiters = []
-    for (const wake of waiters) wake()
+    for (const wake of this.#drainWaiters.splice(0)) wake()
   }
 
   #markEnded(): void {

@@ -125,12 +125,9 @@ export class GroupCommitCalls {
 
   #queueOf({ accessKey }: Committer, { broker, partition }: Coordinator): CommitQueue {
     const key = `${formatAddress(broker)} ${partition} ${accessKey}`
-    let queue = this.#queues.get(key)
-    if (queue === undefined) {
-      queue = { key, broker, waiting: [], inFlightCallCount: 0, isFlushScheduled: false, waitTimer: null }
-      this.#queues.set(key, queue)
-    }
-    return queue
+    return this.#queues.getOrInsertComputed(key, () => {
+      return { key, broker, waiting: [], inFlightCallCount: 0, isFlushScheduled: false, waitTimer: null }
+    })
   }
 
   /**

@@ -1,17 +1,12 @@
 /**
  * Sends each partition's part of a call to its leader and merges the results in order. Retries while leaders change.
  */
-import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import { type ErrorName, isStratalogError, StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { CallOptions, RetriedCallOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { retryUntilTimeout } from './retried-call.ts'
 import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
-
-interface PartitionQuery {
-  readonly topic: string
-  readonly partition: number
-}
 
 interface PartitionResult {
   readonly error: StratalogError | null
@@ -45,7 +40,7 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /** Returns one result per query, in order. Throws CANCELLED or CLIENT_CLOSED; all other errors are in the results. */
-export async function leaderCall<Query extends PartitionQuery, Result extends PartitionResult>(
+export async function leaderCall<Query extends TopicPartition, Result extends PartitionResult>(
   client: RpcCaller,
   queries: readonly Query[],
   options: RetriedCallOptions,
@@ -73,7 +68,7 @@ export async function leaderCall<Query extends PartitionQuery, Result extends Pa
   })
 }
 
-async function queryLeaders<Query extends PartitionQuery, Result extends PartitionResult>(
+async function queryLeaders<Query extends TopicPartition, Result extends PartitionResult>(
   client: RpcCaller,
   queries: readonly Query[],
   options: CallOptions,
@@ -86,10 +81,7 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
     queries.map(async (query, index) => {
       try {
         const broker = await metadata.leader(query.topic, query.partition, options)
-        const key = formatAddress(broker)
-        const group = groups.get(key) ?? { broker, indexes: [] }
-        group.indexes.push(index)
-        groups.set(key, group)
+        groups.getOrInsert(formatAddress(broker), { broker, indexes: [] }).indexes.push(index)
       } catch (thrown) {
         const error = failureOf(thrown)
         // Here BROKER_NOT_AVAILABLE means that no broker can be reached. Such an outage rarely ends within seconds.

@@ -32,12 +32,7 @@ export class ConnectionPool {
   get(address: BrokerAddress, purpose: ChannelKind): ConnectionSet {
     if (this.#closing.signal.aborted) throw new StratalogError('CLIENT_CLOSED')
     const key = `${purpose} ${formatAddress(address)}`
-    let connections = this.#connections.get(key)
-    if (connections === undefined) {
-      connections = this.#createSet(address, purpose)
-      this.#connections.set(key, connections)
-    }
-    return connections
+    return this.#connections.getOrInsertComputed(key, () => this.#createSet(address, purpose))
   }
 
   /** Connects in the background; a failure is ignored. Errors: CLIENT_CLOSED. */

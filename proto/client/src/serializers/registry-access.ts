@@ -61,12 +61,8 @@ export class RegistryAccess {
 
   /** Runs the task, unless one with the same name is in flight. It continues even if all callers stop waiting. */
   attempt<T>(name: string, task: RegistryTask<T>): Promise<T> {
-    let attempt = this.#inFlight.get(name) as Promise<T> | undefined
-    if (attempt === undefined) {
-      attempt = this.#run(task).finally(() => this.#inFlight.delete(name))
-      this.#inFlight.set(name, attempt)
-    }
-    return attempt
+    const start = (): Promise<T> => this.#run(task).finally(() => this.#inFlight.delete(name))
+    return this.#inFlight.getOrInsertComputed(name, start) as Promise<T>
   }
 
   async #run<T>(task: RegistryTask<T>): Promise<T> {
