@@ -45,6 +45,7 @@ export {
   isLogical,
   membersOf,
   type StructType,
+  scaleOf,
   setOwn,
   UNKNOWN_FIELDS,
   UnderlyingValue,

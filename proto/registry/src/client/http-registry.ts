@@ -90,7 +90,7 @@ export function connectWithTls(
 }
 
 function endpointOf(text: string, { url: allUrls, auth, tls }: SchemaRegistryOptions): Endpoint {
-  const url = URL.canParse(text) ? new URL(text) : null
+  const url = URL.parse(text)
   if (
     url === null ||
     !/^https?:$/.test(url.protocol) ||

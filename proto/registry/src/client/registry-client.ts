@@ -154,9 +154,7 @@ export class SchemaRegistryClient implements SchemaResolver {
     subject: string | null,
     options: RegistryOptions<'defaultToGlobal'> = {},
   ): Promise<CompatibilityLevel> {
-    const path = scopePath('config', subject)
-    return (await this.#call<{ compatibilityLevel: CompatibilityLevel }>('GET', path, options, ['defaultToGlobal']))
-      .compatibilityLevel
+    return (await this.config(subject, options)).compatibilityLevel!
   }
 
   /** @param level null removes the setting. */
@@ -199,10 +197,7 @@ export class SchemaRegistryClient implements SchemaResolver {
   }
 
   async resolve(key: SchemaKey, signal?: AbortSignal, timeoutMs?: number): Promise<SchemaSource | null> {
-    const definition = await this.schema(key, { signal, timeoutMs }).catch((error: unknown) => {
-      if (isStratalogError(error, 'SCHEMA_NOT_FOUND')) return null
-      throw error
-    })
+    const definition = await this.schema(key, { signal, timeoutMs }).catch(fallbackOn('SCHEMA_NOT_FOUND', null))
     return definition === null ? null : await this.sourceOf(definition, { signal, timeoutMs })
   }
 

@@ -36,13 +36,11 @@ export function payloadJson(schema: RecordSchema, { codec, value }: DecodedPart)
 export function comparableJson(codec: Pick<PayloadCodec, 'type' | 'declaredJson'>, value: DataValue): string | null {
   const { type, declaredJson } = codec
   if (declaredJson !== undefined) return declaredJson(value as string)
-  if (!HAS_OTHER_FORM.has(type)) {
-    HAS_OTHER_FORM.set(
-      type,
-      containsType(type, ({ kind }) => kind === 'union' || kind === 'binary'),
-    )
-  }
-  return HAS_OTHER_FORM.get(type) ? toJsonText(type, value, 'comparable') : null
+  return HAS_OTHER_FORM.getOrInsertComputed(type, hasOtherForm) ? toJsonText(type, value, 'comparable') : null
+}
+
+function hasOtherForm(type: DataType): boolean {
+  return containsType(type, ({ kind }) => kind === 'union' || kind === 'binary')
 }
 
 /** The fields that name the schema of a key or value, as `produce --format jsonl` and the HTTP API read them. */

@@ -148,3 +148,9 @@ export function typeCompiler<Fn extends (value: never, depth: number) => unknown
   }
   return compileOnce
 }
+
+/** The number of fractional digits of a decimal, a time or a timestamp; 0 for any other type. */
+export function scaleOf(type: DataType): number {
+  if (type.kind === 'decimal') return type.scale
+  return 'digits' in type ? type.digits : 0
+}

@@ -2,7 +2,7 @@
  * Converts a user's value to the representation of a type, for encoding. It accepts what to-native.ts returns and what
  * to-json.ts writes (parsed with `parseVerbatim`). Nothing is rounded to fit, and no unknown field is dropped.
  */
-import { nearestName, shortText } from '@stratalog/proto'
+import { bufferOf, nearestName, shortText } from '@stratalog/proto'
 import { isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
 import { describeObject, fieldsOf, isPlainObject, strictJsonText } from '@stratalog/proto/input-values'
 import { parseDate, parseTime, parseTimestamp } from '@stratalog/proto/time-text'
@@ -30,7 +30,6 @@ type CompileChild = (child: DataType) => Convert
 type ScalarType = Exclude<DataType, { kind: 'json' | 'list' | 'map' | 'struct' | 'union' }>
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
-const LONE_SURROGATE = /\p{Surrogate}/u
 const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 const MS_PER_DAY = 86_400_000
 /** No other branch of a union can hold such a value. */
@@ -115,7 +114,7 @@ function objectConverter(converterFor: (name: string) => Convert, isField?: (nam
     if (!isObject(input)) fail('an object', input)
     const result: Record<string, DataValue> = {}
     for (const [name, value] of fieldsOf(input, isField)) {
-      if (LONE_SURROGATE.test(name)) fail('a key of valid Unicode', name)
+      if (!name.isWellFormed()) fail('a key of valid Unicode', name)
       if (value !== undefined) setOwn(result, name, convertMember(converterFor(name), name, value, depth + 1))
     }
     return result
@@ -201,7 +200,7 @@ function scalarOf(type: ScalarType, input: unknown): DataValue {
     case 'double':
       return floatOf(input, type.kind)
     case 'string':
-      return typeof input === 'string' && !LONE_SURROGATE.test(input) ? input : null
+      return typeof input === 'string' && input.isWellFormed() ? input : null
     case 'binary':
       return bytesOf(input)
     case 'decimal': {
@@ -285,7 +284,7 @@ function floatOf(input: unknown, kind: 'float' | 'double'): number | null {
 }
 
 function bytesOf(input: unknown): Buffer | null {
-  if (input instanceof Uint8Array) return Buffer.from(input.buffer, input.byteOffset, input.byteLength)
+  if (input instanceof Uint8Array) return bufferOf(input)
   return typeof input === 'string' && input.length % 4 === 0 && BASE64.test(input) ? Buffer.from(input, 'base64') : null
 }
 

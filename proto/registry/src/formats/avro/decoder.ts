@@ -3,7 +3,7 @@
  * fails only the payloads that contain the mismatched type.
  */
 import { shortText } from '@stratalog/proto'
-import { type DataType, type DataValue, setOwn, UnderlyingValue } from '../../values/data-type.ts'
+import { type DataValue, scaleOf, setOwn, UnderlyingValue } from '../../values/data-type.ts'
 import { parseDecimal, rescale } from '../../values/decimal-text.ts'
 import { ValueError } from '../../values/value-error.ts'
 import {
@@ -193,11 +193,6 @@ function withLogicalType(reader: AvroType, writer: AvroType, decode: Decode): De
     logical.toBase(value)
     return value
   }
-}
-
-function scaleOf(type: DataType): number {
-  if (type.kind === 'decimal') return type.scale
-  return 'digits' in type ? type.digits : 0
 }
 
 function enumDecoder(reader: EnumType, writer: EnumType): Decode {

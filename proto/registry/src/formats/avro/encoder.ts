@@ -100,8 +100,7 @@ class EncoderCompiler {
   }
 
   compile(type: AvroType): Prepare {
-    if (!this.#compiled.has(type)) this.#compiled.set(type, this.#preparer(type))
-    return this.#compiled.get(type)!
+    return this.#compiled.getOrInsertComputed(type, () => this.#preparer(type))
   }
 
   #preparer(type: AvroType): Prepare {

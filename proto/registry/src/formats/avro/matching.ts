@@ -24,7 +24,7 @@ export function namesMatch(reader: NamedType, writer: NamedType): boolean {
 
 /** Returns the reader's branches whose kind and name match the writer's type, best match first. */
 export function matchingBranches(reader: UnionType, writer: AvroType): AvroType[] {
-  const index = branchIndexes.get(reader) ?? indexBranches(reader)
+  const index = branchIndexes.getOrInsertComputed(reader, indexBranches)
   const keys = isNamed(writer)
     ? [
         `${writer.kind} is ${writer.fullName}`,
@@ -38,12 +38,8 @@ export function matchingBranches(reader: UnionType, writer: AvroType): AvroType[
 function indexBranches(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const index = new Map<string, AvroType[]>()
   for (const branch of union.branches) {
-    for (const key of keysOf(branch)) {
-      if (!index.has(key)) index.set(key, [])
-      index.get(key)!.push(branch)
-    }
+    for (const key of keysOf(branch)) index.getOrInsert(key, []).push(branch)
   }
-  branchIndexes.set(union, index)
   return index
 }
 

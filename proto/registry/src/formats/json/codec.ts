@@ -14,8 +14,6 @@ import { isLogicalType, withLogicalValues } from './logical-values.ts'
 import { annotation, type SchemaNode } from './schema-node.ts'
 import { Validator } from './validator.ts'
 
-const LONE_SURROGATE = /\p{Surrogate}/u
-
 export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadCodec {
   const title = annotation(root, 'title')
   const declaredType = declaredTypeOf(root)
@@ -51,7 +49,7 @@ export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadC
     encode(value) {
       // The value model represents JSON's null as null, not as text.
       const text = value ?? 'null'
-      if (typeof text !== 'string' || LONE_SURROGATE.test(text)) {
+      if (typeof text !== 'string' || !text.isWellFormed()) {
         throw new ValueError('expected JSON text in valid Unicode')
       }
       const payload = Buffer.from(text)

@@ -105,12 +105,9 @@ class TypeBuilder {
   #structOf(allParts: readonly SchemaNode[]): DataType | null {
     const parts = allParts.filter((part) => (part.properties?.size ?? 0) > 0)
     if (parts.length === 0) return null
-    for (const part of parts) if (!this.#nodeIds.has(part)) this.#nodeIds.set(part, this.#nodeIds.size)
-    const key = parts.map((part) => this.#nodeIds.get(part)).join()
+    const key = parts.map((part) => this.#nodeIds.getOrInsert(part, this.#nodeIds.size)).join()
     const fields: DataField[] = []
-    const struct = this.#structs.get(key) ?? { type: { kind: 'struct', fields }, fields, parts }
-    this.#structs.set(key, struct)
-    return struct.type
+    return this.#structs.getOrInsert(key, { type: { kind: 'struct', fields }, fields, parts }).type
   }
 
   #mapOf(parts: readonly SchemaNode[], depth: number): DataType {

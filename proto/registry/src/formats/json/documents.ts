@@ -132,5 +132,5 @@ function idOf(value: unknown, draft: number): string {
 
 /** Returns the absolute URI without its fragment; null if it is invalid. */
 function resolveUri(reference: string, base: string): string | null {
-  return URL.canParse(reference, base) ? new URL(reference, base).href.replace(/#.*/, '') : null
+  return URL.parse(reference, base)?.href.replace(/#.*/, '') ?? null
 }

@@ -112,13 +112,11 @@ export class LibrarySchemas {
   }
 
   #targetName(node: SchemaNode): string {
-    let name = this.#targetNames.get(node)
-    if (name === undefined) {
-      name = String(this.#targetNames.size)
-      this.#targetNames.set(node, name)
+    return this.#targetNames.getOrInsertComputed(node, () => {
+      const name = String(this.#targetNames.size)
       this.#pendingTargets.push([node, name])
-    }
-    return name
+      return name
+    })
   }
 }
 

@@ -49,10 +49,8 @@ const CONSTRAINTS: Readonly<Record<string, (limit: never) => Check | null>> = {
  */
 export function quickCheckOf(root: SchemaNode, isValid: (node: SchemaNode, value: unknown) => boolean): Check {
   const compiled = new Map<SchemaNode, Check>()
-  const checkOf = (node: SchemaNode): Check => {
-    if (!compiled.has(node)) compiled.set(node, compile(node) ?? ((value) => isValid(node, value)))
-    return compiled.get(node)!
-  }
+  const checkOf = (node: SchemaNode): Check =>
+    compiled.getOrInsertComputed(node, () => compile(node) ?? ((value) => isValid(node, value)))
   const compile = (node: SchemaNode): Check | null => {
     const { location, source, draft, keywords, ref, anyOf, oneOf, properties, additionalProperties, items, ...rest } =
       node

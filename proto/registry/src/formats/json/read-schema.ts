@@ -61,13 +61,11 @@ class SchemaReader {
       if (!isSchema(value)) this.#reject(leaf, position, 'a schema (an object or a boolean)')
       return leaf
     }
-    let node = this.#nodes.get(value)
-    if (node === undefined) {
-      node = { location, source: value, draft: resource.draft, keywords: {} }
-      this.#nodes.set(value, node)
+    return this.#nodes.getOrInsertComputed(value, () => {
+      const node: SchemaNode = { location, source: value, draft: resource.draft, keywords: {} }
       this.#pending.push([node, position])
-    }
-    return node
+      return node
+    })
   }
 
   #fill(node: SchemaNode, position: Position): void {

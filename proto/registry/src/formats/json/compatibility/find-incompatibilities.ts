@@ -57,15 +57,13 @@ class Verdicts {
   #pairCount = 0
 
   pairOf(writer: Shape, reader: Shape): Pair {
-    const byReader = this.#pairs.get(writer) ?? new Map<Shape, Pair>()
-    let pair = byReader.get(reader)
-    if (pair === undefined) {
-      pair = { writer, reader, isCompatible: true, dependents: new Set() }
-      this.#pairs.set(writer, byReader.set(reader, pair))
+    const byReader = this.#pairs.getOrInsertComputed(writer, () => new Map())
+    return byReader.getOrInsertComputed(reader, () => {
+      const pair: Pair = { writer, reader, isCompatible: true, dependents: new Set() }
       this.#pending.add(pair)
       this.#pairCount++
-    }
-    return pair
+      return pair
+    })
   }
 
   /** Returns the current verdict. If it changes, `dependent` is evaluated again. */

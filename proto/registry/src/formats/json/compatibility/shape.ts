@@ -39,14 +39,11 @@ const IMPLYING_KEYWORDS: readonly (readonly [JsonType, readonly string[]])[] = [
 const shapes = new WeakMap<SchemaNode, Shape>()
 
 export function shapeOf(node: SchemaNode): Shape {
-  let shape = shapes.get(node)
-  if (shape === undefined) {
+  return shapes.getOrInsertComputed(node, () => {
     const members = partsOf(node)
     const [first = simple(node.source === false ? 'nothing' : 'any', node)] = members
-    shape = members.length > 1 ? { kind: 'allOf', node, members } : first
-    shapes.set(node, shape)
-  }
-  return shape
+    return members.length > 1 ? { kind: 'allOf', node, members } : first
+  })
 }
 
 export function isCombination({ kind }: Shape): boolean {

@@ -1,4 +1,6 @@
 /** Encodes values as Protobuf payloads, with the fields in the order of their numbers. */
+
+import { bufferOf } from '@stratalog/proto'
 import protobuf from 'protobufjs'
 import { VALUE_DEPTH_MAX } from '../../../limits.ts'
 import { type DataObject, type DataValue, getOwn, UNKNOWN_FIELDS, UnderlyingValue } from '../../../values/data-type.ts'
@@ -13,8 +15,7 @@ import { END_GROUP, LENGTH_DELIMITED, nestingError, START_GROUP, tagOf, WireRead
 export function encodeMessage(plan: MessagePlan, value: DataValue): Buffer {
   const writer = protobuf.Writer.create()
   writeFields(writer, plan, value, 0)
-  const bytes = writer.finish()
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return bufferOf(writer.finish())
 }
 
 function writeFields(writer: protobuf.Writer, plan: MessagePlan, value: DataValue, depth: number): void {

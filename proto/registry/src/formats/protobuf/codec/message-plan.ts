@@ -83,11 +83,11 @@ export class Planner {
   }
 
   #reserve(message: Message): MessagePlan {
-    let plan = this.#plans.get(message)
-    if (plan === undefined) {
+    return this.#plans.getOrInsertComputed(message, () => {
+      this.#unfinished.push(message)
       const name = fullName(message)
       const normalizeInput = messageNormalizer(name, this.#encodeNamed)
-      plan = {
+      return {
         type: { kind: 'struct', fields: [], name, matchNames: [name], keepsUnknown: true, normalizeInput },
         fields: [],
         byNumber: [],
@@ -96,10 +96,7 @@ export class Planner {
         deferred: [],
         template: {},
       }
-      this.#plans.set(message, plan)
-      this.#unfinished.push(message)
-    }
-    return plan
+    })
   }
 
   #fill(message: Message): void {
@@ -125,7 +122,11 @@ export class Planner {
   #field(field: Field, isExtension: boolean): FieldPlan {
     const { target } = field
     const isMessage = target?.kind === 'message'
-    const scalar = isMessage ? null : target === null ? this.#scalar(field) : this.#enum(target)
+    const scalar = isMessage
+      ? null
+      : target === null
+        ? this.#scalar(field)
+        : this.#enums.getOrInsertComputed(target, enumScalar)
     const shape = mapEntryOf(field) !== null ? 'map' : field.label === 'repeated' ? 'list' : 'single'
     const wireType = scalar?.wireType ?? (isDelimited(field) ? START_GROUP : LENGTH_DELIMITED)
     const isInEntry = !isExtension && field.parent!.isMapEntry
@@ -178,11 +179,6 @@ export class Planner {
     if (plan.shape === 'map')
       return { kind: 'map', value: valueType(this.#field(mapEntryOf(field)!.fields[1]!, false)) }
     return plan.shape === 'list' ? { kind: 'list', element: valueType(plan) } : valueType(plan)
-  }
-
-  #enum(type: Enum): Scalar {
-    if (!this.#enums.has(type)) this.#enums.set(type, enumScalar(type))
-    return this.#enums.get(type)!
   }
 }
 

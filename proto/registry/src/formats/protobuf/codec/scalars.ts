@@ -29,8 +29,6 @@ interface Domain<Value> {
   includes(value: DataValue): boolean
 }
 
-const LONE_SURROGATE = /\p{Surrogate}/u
-
 export function mismatch(expected: string, value: DataValue): ValueError {
   return new ValueError(`expected ${expected}, got ${shortText(inspect(value, { depth: 0, breakLength: 200 }), 60)}`)
 }
@@ -71,7 +69,7 @@ const STRINGS: Domain<string> = {
   type: { kind: 'string' },
   zero: '',
   description: 'a string of valid Unicode',
-  includes: (value) => typeof value === 'string' && !LONE_SURROGATE.test(value),
+  includes: (value) => typeof value === 'string' && value.isWellFormed(),
 }
 const BYTES: Domain<Buffer> = {
   type: { kind: 'binary', normalizeInput: anyBase64 },

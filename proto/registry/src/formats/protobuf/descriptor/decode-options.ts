@@ -44,8 +44,7 @@ function readEntries(context: OptionContext, message: Message, bytes: Buffer, de
     const number = tag >>> 3
     const field = message.fields.find((each) => each.number === number) ?? extensions.get(number)
     if (field !== undefined) {
-      if (!occurrences.has(field)) occurrences.set(field, [])
-      readOccurrence(reader, field, tag, occurrences.get(field)!)
+      readOccurrence(reader, field, tag, occurrences.getOrInsert(field, []))
     } else if (context.isStrict) {
       throw new ValueError(`no imported file defines the option with number ${number} in ${fullName(message)}`)
     } else {

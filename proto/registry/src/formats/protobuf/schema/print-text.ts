@@ -189,12 +189,8 @@ class Printer {
   /** The normal form has one block for each extended message. */
   #extends(scope: Scope): readonly Extend[] {
     if (this.#normalizer === null) return scope.extends
-    const merged = new Map<Message | null, Extend>()
-    for (const extend of scope.extends) {
-      if (!merged.has(extend.target)) merged.set(extend.target, { ...extend, fields: [] })
-      for (const field of extend.fields) merged.get(extend.target)!.fields.push(field)
-    }
-    return [...merged.values()]
+    const byTarget = Map.groupBy(scope.extends, ({ target }) => target)
+    return Array.from(byTarget.values(), (all) => ({ ...all[0]!, fields: all.flatMap(({ fields }) => fields) }))
   }
 
   #extend(extend: Extend): void {
