@@ -120,12 +120,8 @@ function checkManifest(check: FieldCheck, manifest: Fields): void {
   for (const name of ['release', 'clusterId']) check.text(manifest[name], name)
   check.matches(TIME, manifest['createdAt'], 'createdAt')
   if (manifest['asOf'] !== null) check.matches(TIME, manifest['asOf'], 'asOf')
-  for (const [index, topic] of check.list(manifest['topics'], 'topics').entries()) {
-    checkTopic(check, check.object(topic, `topics[${index}]`), `topics[${index}]`)
-  }
-  for (const [index, value] of check.list(manifest['groups'], 'groups').entries()) {
-    checkGroup(check, check.object(value, `groups[${index}]`), `groups[${index}]`)
-  }
+  for (const [topic, name] of check.items(manifest['topics'], 'topics')) checkTopic(check, topic, name)
+  for (const [group, name] of check.items(manifest['groups'], 'groups')) checkGroup(check, group, name)
   if (check.isCurrentVersion) checkClusterState(check, manifest)
   checkSchemas(check, manifest)
   if (manifest['access'] === null) return
@@ -138,15 +134,15 @@ function checkManifest(check: FieldCheck, manifest: Fields): void {
 function checkClusterState(check: FieldCheck, { foundingId, recoveryCount, settings, omissions }: Fields): void {
   if (recoveryCount !== undefined) check.integer(recoveryCount, 'recoveryCount')
   if (foundingId !== null) check.text(foundingId, 'foundingId')
-  for (const [index, value] of (settings === null ? [] : check.list(settings, 'settings')).entries()) {
-    const scope = check.object(value, `settings[${index}]`)
-    if (scope['brokerId'] !== null) check.integer(scope['brokerId'], `settings[${index}].brokerId`)
-    check.textMap(scope['settings'], `settings[${index}].settings`)
+  for (const [value, field] of settings === null ? [] : check.items(settings, 'settings')) {
+    const scope = check.object(value, field)
+    if (scope['brokerId'] !== null) check.integer(scope['brokerId'], `${field}.brokerId`)
+    check.textMap(scope['settings'], `${field}.settings`)
   }
-  for (const [index, value] of check.list(omissions, 'omissions').entries()) {
-    const { topicId, ...texts } = check.object(value, `omissions[${index}]`)
-    if (topicId !== null) check.matches(TOPIC_ID, topicId, `omissions[${index}].topicId`)
-    for (const name of ['code', 'message', 'hint']) check.text(texts[name], `omissions[${index}].${name}`)
+  for (const [value, field] of check.items(omissions, 'omissions')) {
+    const { topicId, ...texts } = check.object(value, field)
+    if (topicId !== null) check.matches(TOPIC_ID, topicId, `${field}.topicId`)
+    for (const name of ['code', 'message', 'hint']) check.text(texts[name], `${field}.${name}`)
   }
 }
 
@@ -154,9 +150,7 @@ function checkSchemas(check: FieldCheck, { schemas, deletedSchemas = [] }: Field
   const checkFile = (value: unknown, field: string): void =>
     checkStoredText(check, value, field, schemasFileName, ['schemaCount', 'subjectCount'])
   if (schemas !== undefined) checkFile(schemas, 'schemas')
-  for (const [at, file] of check.list(deletedSchemas, 'deletedSchemas').entries()) {
-    checkFile(file, `deletedSchemas[${at}]`)
-  }
+  for (const [file, name] of check.items(deletedSchemas, 'deletedSchemas')) checkFile(file, name)
 }
 
 function checkStoredText(
@@ -168,8 +162,8 @@ function checkStoredText(
 ): void {
   const text = check.object(value, field)
   checkStoredFile(check, text, field, pathOf)
-  for (const [at, part] of check.list(text['moreParts'] ?? [], `${field}.moreParts`).entries()) {
-    checkStoredFile(check, part, `${field}.moreParts[${at}]`, pathOf)
+  for (const [part, name] of check.items(text['moreParts'] ?? [], `${field}.moreParts`)) {
+    checkStoredFile(check, part, name, pathOf)
   }
   for (const name of countNames) check.integer(text[name], `${field}.${name}`)
 }
@@ -191,7 +185,8 @@ function isSameFile(path: unknown, expected: string): boolean {
   return TOPIC_NAME.test(name) && path === expected.replace(TOPIC_IN_PATH, name)
 }
 
-function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
+function checkTopic(check: FieldCheck, value: unknown, field: string): void {
+  const topic = check.object(value, field)
   check.matches(TOPIC_NAME, topic['name'], `${field}.name`)
   check.matches(TOPIC_ID, topic['topicId'], `${field}.topicId`)
   if (topic['missingSince'] !== null) check.matches(TIME, topic['missingSince'], `${field}.missingSince`)
@@ -244,8 +239,7 @@ function checkRecordFiles(
   field: string,
 ): void {
   let previousEndOffset = 0
-  for (const [at, file] of check.list(copy.files, `${field}.files`).entries()) {
-    const name = `${field}.files[${at}]`
+  for (const [file, name] of check.items(copy.files, `${field}.files`)) {
     const fields = check.object(file, name)
     for (const each of ['batchCount', 'recordCount', 'bytes']) check.integer(fields[each], `${name}.${each}`)
     const { bytes, maxTimestamp = 0 } = fields
@@ -264,11 +258,10 @@ function checkRecordFiles(
   }
 }
 
-function checkGroup(check: FieldCheck, group: Fields, field: string): void {
+function checkGroup(check: FieldCheck, value: unknown, field: string): void {
+  const group = check.object(value, field)
   check.text(group['groupId'], `${field}.groupId`)
-  for (const [at, offset] of check.list(group['offsets'], `${field}.offsets`).entries()) {
-    checkOffset(check, offset, `${field}.offsets[${at}]`)
-  }
+  for (const [offset, name] of check.items(group['offsets'], `${field}.offsets`)) checkOffset(check, offset, name)
   if (!check.isCurrentVersion) return
   check.textMap(group['settings'], `${field}.settings`)
   if (group['protocol'] !== null) {
@@ -276,16 +269,15 @@ function checkGroup(check: FieldCheck, group: Fields, field: string): void {
     check.assert(typeof isClassic === 'boolean', `${field}.protocol.isClassic`, isClassic)
     check.text(protocolType, `${field}.protocol.protocolType`)
   }
-  for (const [at, progress] of check.list(group['queues'], `${field}.queues`).entries()) {
-    const name = `${field}.queues[${at}]`
+  for (const [progress, name] of check.items(group['queues'], `${field}.queues`)) {
     const { endOffset, openJobs } = checkTopicPartition(check, progress, name)
     check.integer(endOffset, `${name}.endOffset`)
     for (const job of check.list(openJobs, `${name}.openJobs`)) {
       check.assert(Array.isArray(job) && job.length === 3 && job.every(Number.isSafeInteger), `${name}.openJobs`, job)
     }
   }
-  for (const [at, controls] of check.list(group['controls'], `${field}.controls`).entries()) {
-    checkControls(check, controls, `${field}.controls[${at}]`)
+  for (const [controls, name] of check.items(group['controls'], `${field}.controls`)) {
+    checkControls(check, controls, name)
   }
 }
 
@@ -300,8 +292,7 @@ function checkControls(check: FieldCheck, value: unknown, field: string): void {
     check.integer(periodMs, `${field}.rateLimit.periodMs`)
   }
   checkBindings(check, bindings, field)
-  for (const [at, former] of check.list(formerBindings, `${field}.formerBindings`).entries()) {
-    const name = `${field}.formerBindings[${at}]`
+  for (const [former, name] of check.items(formerBindings, `${field}.formerBindings`)) {
     const fields = check.object(former, name)
     checkBindings(check, fields['bindings'], name)
     for (const key of ['startOffsets', 'endOffsets'])
@@ -310,8 +301,7 @@ function checkControls(check: FieldCheck, value: unknown, field: string): void {
 }
 
 function checkBindings(check: FieldCheck, bindings: unknown, field: string): void {
-  for (const [at, binding] of check.list(bindings, `${field}.bindings`).entries()) {
-    const name = `${field}.bindings[${at}]`
+  for (const [binding, name] of check.items(bindings, `${field}.bindings`)) {
     const { keyPattern, headers } = check.object(binding, name)
     check.text(keyPattern, `${name}.keyPattern`)
     for (const header of check.list(headers, `${name}.headers`)) {
@@ -362,6 +352,11 @@ class FieldCheck {
   list(value: unknown, field: string): readonly unknown[] {
     this.assert(Array.isArray(value), field, value)
     return value as readonly unknown[]
+  }
+
+  /** Returns the items of a list, each with its field name. */
+  items(value: unknown, field: string): [item: unknown, field: string][] {
+    return this.list(value, field).map((item, index) => [item, `${field}[${index}]`])
   }
 
   text(value: unknown, field: string): void {

@@ -73,7 +73,7 @@ export function parseBucketUrl(text: string, options: S3Options = {}, env: Envir
       'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
     )
   }
-  const url = URL.canParse(text) ? new URL(text) : null
+  const url = URL.parse(text)
   const reject = (reason: string, hint = URL_HINT): never => {
     throw invalidOption(
       'url',
@@ -133,7 +133,7 @@ function decodePath(path: string): string | null {
 }
 
 function checkEndpoint(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : null
+  const url = URL.parse(text)
   const isHttp = url?.protocol === 'http:' || url?.protocol === 'https:'
   if (isHttp && url.username === '' && url.password === '' && !/[?#]/.test(text)) return text.replace(/\/+$/, '')
   const message = 'the S3 endpoint must be an http:// or https:// address without credentials or parameters'

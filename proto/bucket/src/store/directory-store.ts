@@ -94,21 +94,17 @@ export class DirectoryStore implements ObjectStore {
     assertKey(key)
     const path = join(this.url, key)
     return this.#request('get', path, options, async () => {
-      const file = await unlessMissing(open(path, 'r'))
+      await using file = await unlessMissing(open(path, 'r'))
       if (file === null) throw objectNotFound(path)
-      try {
-        const { range } = options
-        if (range === undefined) return await file.readFile()
-        const buffer = Buffer.allocUnsafe(range.length)
-        for (let filled = 0; filled < range.length;) {
-          const { bytesRead } = await file.read(buffer, filled, range.length - filled, range.start + filled)
-          if (bytesRead === 0) throw rangeExceedsObject(path, range)
-          filled += bytesRead
-        }
-        return buffer
-      } finally {
-        await file.close()
+      const { range } = options
+      if (range === undefined) return await file.readFile()
+      const buffer = Buffer.allocUnsafe(range.length)
+      for (let filled = 0; filled < range.length;) {
+        const { bytesRead } = await file.read(buffer, filled, range.length - filled, range.start + filled)
+        if (bytesRead === 0) throw rangeExceedsObject(path, range)
+        filled += bytesRead
       }
+      return buffer
     })
   }
 
@@ -231,12 +227,8 @@ async function renameIfAbsent(temporary: string, path: string): Promise<void> {
 async function syncDirectory(path: string): Promise<void> {
   // Windows cannot open a directory.
   if (process.platform === 'win32') return
-  const directory = await open(path, 'r')
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
-  }
+  await using directory = await open(path, 'r')
+  await directory.sync()
 }
 
 async function unlessMissing<Result>(operation: Promise<Result>): Promise<Result | null> {
