@@ -1,6 +1,6 @@
 /** The note by which a writer tells brokers which version of a table another catalog has. It is only informative. */
 import type { ObjectStore, RequestOptions } from '@stratalog/bucket'
-import { isStratalogError } from '@stratalog/proto'
+import { fallbackOn } from '@stratalog/proto'
 
 /** Also has the metadata file with which the table was registered. */
 export const CATALOG_DIRECTORY = 'catalog'
@@ -13,11 +13,7 @@ export async function writeMirroredVersion(store: ObjectStore, name: string, ver
 
 /** Returns 0 if no version was mirrored under this name. Errors: those of the store. */
 export async function readMirroredVersion(store: ObjectStore, name: string, options: RequestOptions): Promise<number> {
-  try {
-    const [, version, storedName] = /^(\d{1,15}) (.*)$/.exec((await store.get(KEY, options)).toString()) ?? []
-    return storedName === name ? Number(version) : 0
-  } catch (error) {
-    if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return 0
-    throw error
-  }
+  const text = await store.get(KEY, options).then(String, fallbackOn('OBJECT_NOT_FOUND', ''))
+  const [, version, storedName] = /^(\d{1,15}) (.*)$/.exec(text) ?? []
+  return storedName === name ? Number(version) : 0
 }

@@ -7,7 +7,7 @@
  * names can be deleted, however long their writer is paused.
  */
 import { objectCorrupt } from '@stratalog/bucket'
-import { isStratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError } from '@stratalog/proto'
 import { currentSnapshot, FORMAT_VERSION, type TableMetadata } from '../metadata.ts'
 import {
   listMetadata,
@@ -144,11 +144,6 @@ function nextVersion(context: TableContext, head: TableHead, changed: TableMetad
   })
 }
 
-async function readIfPresent(store: TableContext['store'], key: string): Promise<string | null> {
-  try {
-    return (await store.get(key)).toString()
-  } catch (error) {
-    if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-    throw error
-  }
+function readIfPresent(store: TableContext['store'], key: string): Promise<string | null> {
+  return store.get(key).then(String, fallbackOn('OBJECT_NOT_FOUND', null))
 }

@@ -31,12 +31,7 @@ const PLAN_FILE_COUNT_MAX = 1024
  * @param today the current day since 1970. Earlier days rarely get more files, so they are merged more eagerly.
  */
 export function planMerges(files: readonly SmallFile[], today: number, mergeCount: number): SmallFile[][] {
-  const candidates = new Map<string, SmallFile[]>()
-  for (const file of files) {
-    const name = `${partitionKey(file.partition)} ${file.layout}`
-    if (!candidates.has(name)) candidates.set(name, [])
-    candidates.get(name)!.push(file)
-  }
+  const candidates = Map.groupBy(files, ({ partition, layout }) => `${partitionKey(partition)} ${layout}`)
   const groups: SmallFile[][] = []
   const total = { bytes: 0, fileCount: 0 }
   for (const similar of candidates.values()) {

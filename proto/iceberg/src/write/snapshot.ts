@@ -141,8 +141,7 @@ function manifestsToMerge(manifests: readonly ManifestFile[], mergeCount: number
   for (let min = 1; min < LARGE_MANIFEST_ENTRY_COUNT; min *= mergeCount) {
     const end = Math.min(min * mergeCount, LARGE_MANIFEST_ENTRY_COUNT)
     const sameClass = own.filter((manifest) => liveFileCount(manifest) >= min && liveFileCount(manifest) < end)
-    for (const kind of new Set(sameClass.map(kindOf))) {
-      const sameKind = sameClass.filter((manifest) => kindOf(manifest) === kind)
+    for (const sameKind of Map.groupBy(sameClass, kindOf).values()) {
       if (sameKind.length >= mergeCount) return sameKind
     }
   }
