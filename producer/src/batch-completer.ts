@@ -31,14 +31,17 @@ export class BatchCompleter {
   }
 
   onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
-    this.counters.countAcknowledged(batch, ack)
+    this.counters.batchesAcknowledged++
+    this.counters.recordsAcknowledged += batch.recordCount
+    if (ack.duplicate) this.counters.batchesDuplicate++
     batch.acknowledge(ack)
     this.#memory.limitBytes = this.#drainRate.bufferedBytesMax
     this.#memory.release(batch.reservedBytes)
   }
 
   onFailed(batch: ProducerBatch, error: StratalogError): void {
-    this.counters.countFailed(batch)
+    this.counters.batchesFailed++
+    this.counters.recordsFailed += batch.recordCount
     const { topic, partition, enqueuedCount } = batch
     if (enqueuedCount > 0) this.#enqueued.markLost(batch.firstEnqueueIndex)
     this.#drainRate.recordFailed(batch)

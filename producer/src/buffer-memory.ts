@@ -124,9 +124,7 @@ export class BufferMemory {
   }
 
   rejectWaiters(error: StratalogError): void {
-    const waiters = this.#waiters
-    this.#waiters = []
-    for (const waiter of waiters) waiter.fail(error)
+    for (const waiter of this.#waiters.splice(0)) waiter.fail(error)
   }
 
   #setHeld(bytes: number): void {

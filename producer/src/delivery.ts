@@ -145,17 +145,13 @@ export class SendBatchCall {
   readonly #results: (RecordAck | StratalogError)[]
   #unsettledCount: number
   #hasFailure = false
-  #resolve: (acks: RecordAck[]) => void = () => {}
-  #reject: (error: Error) => void = () => {}
+  readonly #outcome = Promise.withResolvers<RecordAck[]>()
 
   constructor(recordCount: number) {
     this.#results = new Array(recordCount)
     this.#unsettledCount = recordCount
-    this.promise = new Promise((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-    })
-    if (recordCount === 0) this.#resolve([])
+    this.promise = this.#outcome.promise
+    if (recordCount === 0) this.#outcome.resolve([])
   }
 
   setResult(index: number, result: RecordAck | StratalogError): void {
@@ -165,11 +161,11 @@ export class SendBatchCall {
     this.#unsettledCount--
     if (this.#unsettledCount > 0) return
     if (!this.#hasFailure) {
-      this.#resolve(this.#results as RecordAck[])
+      this.#outcome.resolve(this.#results as RecordAck[])
       return
     }
     const failures = this.#results.filter((one) => one instanceof StratalogError)
-    this.#reject(new SendBatchError(this.#results, failures))
+    this.#outcome.reject(new SendBatchError(this.#results, failures))
   }
 }
 

@@ -39,11 +39,9 @@ export class LeaderLookups {
    * second one is started.
    */
   request(queue: PartitionQueue): void {
-    let lookups = this.#topics.get(queue.topic)
-    if (lookups === undefined) {
-      lookups = { lookupCounts: new Map(), pendingQueues: new Set(), isLookupPending: false }
-      this.#topics.set(queue.topic, lookups)
-    }
+    const lookups = this.#topics.getOrInsertComputed(queue.topic, () => {
+      return { lookupCounts: new Map(), pendingQueues: new Set(), isLookupPending: false }
+    })
     const { lookupCounts, pendingQueues } = lookups
     if (!lookupCounts.has(queue)) lookupCounts.set(queue, 0)
     pendingQueues.add(queue)

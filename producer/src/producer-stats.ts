@@ -1,6 +1,4 @@
 /** Producer statistics. They are counted per batch, so they cost nothing per record. */
-import type { ProducerBatch } from './producer-batch.ts'
-import type { BatchAck } from './record-ack.ts'
 
 /** A snapshot of a producer's counters. Transactional records are counted only in `bufferedBytes`. */
 export interface ProducerStats {
@@ -36,15 +34,4 @@ export class ProducerCounters {
   batchesAcknowledged = 0
   batchesFailed = 0
   batchesDuplicate = 0
-
-  countAcknowledged({ recordCount }: ProducerBatch, { duplicate }: BatchAck): void {
-    this.batchesAcknowledged++
-    this.recordsAcknowledged += recordCount
-    if (duplicate) this.batchesDuplicate++
-  }
-
-  countFailed({ recordCount }: ProducerBatch): void {
-    this.batchesFailed++
-    this.recordsFailed += recordCount
-  }
 }

@@ -14,7 +14,6 @@ import {
   type CloseOptions,
   CloseTimer,
   closeTimeoutOf,
-  type Logger,
   onAbort,
   throwIfAborted,
   withAbort,
@@ -53,7 +52,6 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly client: Client
   readonly config: ProducerConfig
   readonly #ownsClient: boolean
-  readonly #logger: Logger
   readonly #onError: (failure: DeliveryFailure) => void
   readonly #preparer: RecordPreparer<K, V>
   readonly #memory: BufferMemory
@@ -95,7 +93,6 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#onError = isolateListener(options.onError) ?? ((failure) => this.#lostRecords.onFailure(failure))
     this.#ownsClient = ownsClient
     this.#unregisterFromClient = client.closeFirst((closing) => this.close(closing))
-    this.#logger = client.options.logger
     const { config } = this
     const environment = new ProducerEnvironment(client)
     this.#environment = environment
@@ -127,7 +124,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         if (this.#activeFlushCount > 0) return 'for-all'
         return this.#memory.waiterCount > 0 ? 'for-space' : null
       },
-      logger: this.#logger,
+      logger: this.client.options.logger,
       onUndelivered: (lost) => completer.onUndelivered(lost),
     })
     this.#watchHistory()
@@ -290,7 +287,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       memory: this.#memory,
       drainRate: this.#drainRate,
       pool: this.#pool,
-      logger: this.#logger,
+      logger: this.client.options.logger,
     })
     return await this.#transactions.run(work, options)
   }
@@ -459,7 +456,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       random: this.#environment.random,
       onIdentity: () => this.#sender.wake(),
       onRejected: (error) => this.#sender.failAll(error),
-      logger: this.#logger,
+      logger: this.client.options.logger,
     })
   }
 

@@ -76,17 +76,9 @@ export class RecordAccumulator implements SenderQueues {
   }
 
   queue(topic: string, partition: number): PartitionQueue {
-    let queues = this.#topics.get(topic)
-    if (queues === undefined) {
-      queues = []
-      this.#topics.set(topic, queues)
-    }
-    let queue = queues[partition]
-    if (queue === undefined) {
-      queue = new PartitionQueue(topic, partition, this.#options, this.#queueEvents)
-      queues[partition] = queue
-    }
-    return queue
+    const queues = this.#topics.get(topic) ?? this.#topics.getOrInsert(topic, [])
+    queues[partition] ??= new PartitionQueue(topic, partition, this.#options, this.#queueEvents)
+    return queues[partition]
   }
 
   queuesOf(topic: string): PartitionQueue[] {

@@ -234,9 +234,8 @@ export class Sender {
     const known = this.#streamsByAddress.get(broker)
     if (known !== undefined) return known
     const name = formatAddress(broker)
-    let stream = this.#streams.get(name)
-    if (stream === undefined) {
-      stream = new LeaderStream(broker, this.#options.environment, this.#options.config, {
+    const stream = this.#streams.getOrInsertComputed(name, () => {
+      return new LeaderStream(broker, this.#options.environment, this.#options.config, {
         onAck: (inFlight, ack) => this.#onAck(inFlight, ack),
         onError: (inFlight, error) => this.#onError(broker, inFlight, error),
         onBatchRejected: (error) => this.#onBatchRejected(broker, error),
@@ -244,8 +243,7 @@ export class Sender {
         onLost: (inFlight, error) => this.#onStreamLost(broker, inFlight, error),
         onWritable: () => this.wake(),
       })
-      this.#streams.set(name, stream)
-    }
+    })
     this.#streamsByAddress.set(broker, stream)
     return stream
   }
@@ -322,9 +320,7 @@ export class Sender {
     const byQueue = new Map<PartitionQueue, ProducerBatch[]>()
     for (const { queue, batch } of lost) {
       this.#options.drainRate.recordFailed(batch)
-      const batches = byQueue.get(queue)
-      if (batches === undefined) byQueue.set(queue, [batch])
-      else batches.push(batch)
+      byQueue.getOrInsert(queue, []).push(batch)
     }
     for (const [queue, batches] of byQueue) {
       queue.onConnectionLost(batches, error, this.#options.environment.now())

@@ -63,8 +63,7 @@ export class BatchWriter {
   readonly #ends = new Map<string, WrittenEnd>()
   #failure: StratalogError | null = null
   #isUncertain = false
-  readonly #whenFailed: Promise<void>
-  #resolveFailed: () => void = () => {}
+  readonly #failed = Promise.withResolvers<void>()
 
   constructor(context: WriterContext, options: WriterOptions) {
     const { environment, pool, queues, config } = context
@@ -72,9 +71,6 @@ export class BatchWriter {
     this.createdMs = environment.now()
     this.#context = context
     this.#release = release
-    this.#whenFailed = new Promise((resolve) => {
-      this.#resolveFailed = resolve
-    })
     const identities = {
       current: identity,
       renew: (stale: ProducerIdentity | null) => {
@@ -150,7 +146,7 @@ export class BatchWriter {
   async flush(): Promise<void> {
     for (const queue of this.#accumulator.queues()) queue.seal()
     this.#context.sender.wake()
-    await Promise.race([this.#accumulator.whenSettled(), this.#whenFailed])
+    await Promise.race([this.#accumulator.whenSettled(), this.#failed.promise])
     if (this.#failure !== null) throw this.#failure
   }
 
@@ -171,7 +167,7 @@ export class BatchWriter {
 
   #fail(error: StratalogError): void {
     this.#failure ??= error
-    this.#resolveFailed()
+    this.#failed.resolve()
   }
 
   #onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {

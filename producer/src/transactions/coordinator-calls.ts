@@ -84,17 +84,11 @@ export function coordinatorCalls(client: Client, now: () => number): Coordinator
 }
 
 function toIdentity(
-  { producerId, producerEpoch }: stratalog.v1.TransactionId.$Properties,
+  { producerId, producerEpoch }: TransactionId,
   timeoutMs: number,
   coordinatorId: number,
 ): TransactionIdentity {
-  return {
-    producerId: producerId ?? 0,
-    producerEpoch: producerEpoch ?? 0,
-    transactional: true,
-    timeoutMs,
-    coordinatorId,
-  }
+  return { producerId, producerEpoch, transactional: true, timeoutMs, coordinatorId }
 }
 
 function toEndRequestMessage(

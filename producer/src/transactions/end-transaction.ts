@@ -114,11 +114,9 @@ export class EndRequests {
 
   #enqueue(pending: PendingEnd, coordinatorId: number | null): void {
     if (!this.#pending.has(pending)) return
-    let queue = this.#queues.get(coordinatorId)
-    if (queue === undefined) {
-      queue = { coordinatorId, waiting: [], inFlightCallCount: 0, isFlushScheduled: false }
-      this.#queues.set(coordinatorId, queue)
-    }
+    const queue = this.#queues.getOrInsertComputed(coordinatorId, () => {
+      return { coordinatorId, waiting: [], inFlightCallCount: 0, isFlushScheduled: false }
+    })
     queue.waiting.push(pending)
     this.#scheduleFlush(queue)
   }

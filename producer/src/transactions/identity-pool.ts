@@ -143,9 +143,7 @@ export class IdentityPool {
       bucket.failureCount++
       logger.debug({ err: error }, 'no producer id for a transaction yet')
       if (error.retriable || error.code === 'UNKNOWN_SERVER_ERROR') return
-      const { waiters } = bucket
-      bucket.waiters = []
-      for (const waiter of waiters) waiter.fail(error)
+      for (const waiter of bucket.waiters.splice(0)) waiter.fail(error)
     }
   }
 }

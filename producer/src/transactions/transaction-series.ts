@@ -202,7 +202,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
   /** The earliest start of the next transaction, which enforces the backoff after a failure. */
   #earliestStartMs = Number.NEGATIVE_INFINITY
   #timer: { readonly dueMs: number; readonly cancel: () => void } | null = null
-  #waiters: (() => void)[] = []
+  readonly #waiters: (() => void)[] = []
 
   constructor(context: SeriesContext<K, V>, options: SeriesOptions<Item>) {
     this.#context = context
@@ -302,9 +302,7 @@ export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V
       if (lane.isEmpty) this.#lanes.delete(lane)
       else this.#readyCount += lane.readyCount
     }
-    const waiters = this.#waiters
-    this.#waiters = []
-    for (const wake of waiters) wake()
+    for (const wake of this.#waiters.splice(0)) wake()
   }
 
   #scheduleCommit(): void {

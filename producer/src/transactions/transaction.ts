@@ -58,7 +58,7 @@ interface HeldBatch extends TopicPartition {
 class HeldRecords {
   readonly #pool: BuilderPool
   /** In order of creation. */
-  #batches: HeldBatch[] = []
+  readonly #batches: HeldBatch[] = []
   /** For each partition, the batch to which new records are appended. */
   readonly #open = new Map<string, HeldBatch>()
 
@@ -95,10 +95,8 @@ class HeldRecords {
   }
 
   #takeAll(): HeldBatch[] {
-    const batches = this.#batches
-    this.#batches = []
     this.#open.clear()
-    return batches
+    return this.#batches.splice(0)
   }
 
   #finish({ topic, partition, builder, reservedBytes }: HeldBatch, bytes: Buffer): EncodedBatch {
