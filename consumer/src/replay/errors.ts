@@ -73,7 +73,7 @@ export function batchCorrupt(
   const where = file === null ? '' : `, in ${file.path} at byte ${file.position}`
   const message = `the batch at offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is corrupt: ${reason}${where}`
   return partitionError('CORRUPT_MESSAGE', topicPartition, message, {
-    ...(cause === undefined ? {} : { cause }),
+    cause,
     hint: 'Read it from another replica, or skip it with skipCorrupt, which reports the skipped offsets.',
     metadata: {
       offset: String(offset),

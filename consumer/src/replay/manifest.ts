@@ -130,3 +130,10 @@ export function offsetText(offset: number): string {
 export function hasStartTime({ splits }: ReplayManifest): boolean {
   return splits.some(({ period }) => period?.fromTimestampMs !== undefined)
 }
+
+/** The planned range of every partition, with its topic. */
+export function plannedPartitions({ topics }: Pick<ReplayManifest, 'topics'>): PlannedPartition[] {
+  return topics.flatMap(({ topic, topicId, partitions }) => partitions.map((each) => ({ topic, topicId, ...each })))
+}
+
+type PlannedPartition = Pick<ReplayTopic, 'topic' | 'topicId'> & ReplayPartition

@@ -4,7 +4,7 @@
  */
 import { type ClientOptions, createClient } from '@stratalog/client'
 import { bucketSource } from './bucket/bucket-source.ts'
-import { clusterSourceOwningClient } from './cluster/cluster-source.ts'
+import { clusterSource } from './cluster/cluster-source.ts'
 import { directorySource } from './directory/directory-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from './source.ts'
 
@@ -25,11 +25,7 @@ export function openReplaySource(
   }
   const { kind: _, readFrom, rack, isolation, retryTimeoutMs, stallTimeoutMs, bootstrap, ...options } = spec
   const address = access.transport === undefined ? { bootstrap } : {}
-  return clusterSourceOwningClient(createClient({ ...options, ...address, ...access }), {
-    readFrom,
-    rack,
-    isolation,
-    retryTimeoutMs,
-    stallTimeoutMs,
-  })
+  const client = createClient({ ...options, ...address, ...access })
+  const source = clusterSource(client, { readFrom, rack, isolation, retryTimeoutMs, stallTimeoutMs })
+  return { ...source, [Symbol.asyncDispose]: () => client.close() }
 }

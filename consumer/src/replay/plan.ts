@@ -193,12 +193,9 @@ function checkPlanOptions(options: PlanReplayOptions): void {
 
 /** Topics that are given by id may have the same name, which would mix their splits and output files. */
 function checkDistinctNames(topics: readonly SourceTopic[]): void {
-  const names = new Set<string>()
-  for (const { topic } of topics) {
-    if (names.has(topic))
-      throw invalidField('topics', `two of the topics have the name ${topic}: replay them separately`)
-    names.add(topic)
-  }
+  const name = topics.map(({ topic }) => topic).find((each, index, names) => names.indexOf(each) !== index)
+  if (name !== undefined)
+    throw invalidField('topics', `two of the topics have the name ${name}: replay them separately`)
 }
 
 function isBetween(value: number, min: number, max: number): boolean {

@@ -137,8 +137,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       stats.batchCount++
       stats.bytes += header.sizeBytes
       const batch = this.#takeBatch(chunk, position, header)
-      if (batch === null) continue
-      yield batch
+      if (batch !== null) yield batch
     }
     this.#skipTo('control', chunk.nextOffset)
   }
@@ -242,10 +241,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
 
 function withinPeriod(filter: ReplayFilter | undefined, { period }: ReplaySplit): ReplayFilter | null {
   if (period === undefined) return filter ?? null
-  const [fromTimestampMs, toTimestampMs] = [
-    Math.max(period.fromTimestampMs ?? -Infinity, filter?.fromTimestampMs ?? -Infinity),
-    Math.min(period.toTimestampMs ?? Infinity, filter?.toTimestampMs ?? Infinity),
-  ]
+  const fromTimestampMs = Math.max(period.fromTimestampMs ?? -Infinity, filter?.fromTimestampMs ?? -Infinity)
+  const toTimestampMs = Math.min(period.toTimestampMs ?? Infinity, filter?.toTimestampMs ?? Infinity)
   return { ...filter, fromTimestampMs, toTimestampMs }
 }
 

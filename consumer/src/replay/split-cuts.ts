@@ -56,13 +56,7 @@ export function divideIntoSplits(
  * within a partition.
  */
 export function orderSplits(splits: readonly ReplaySplit[]): ReplaySplit[] {
-  const byPartition = new Map<string, ReplaySplit[]>()
-  for (const split of splits) {
-    const key = `${split.topic}/${split.partition}`
-    const partitionSplits = byPartition.get(key)
-    if (partitionSplits === undefined) byPartition.set(key, [split])
-    else partitionSplits.push(split)
-  }
+  const byPartition = Map.groupBy(splits, ({ topic, partition }) => `${topic}/${partition}`)
   for (const partitionSplits of byPartition.values()) partitionSplits.sort((a, b) => a.startOffset - b.startOffset)
   const order: ReplaySplit[] = []
   for (let round = 0; order.length < splits.length; round++) {

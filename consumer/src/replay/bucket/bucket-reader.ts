@@ -25,7 +25,6 @@ import type { OffsetRange } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import {
   emptyChunk,
-  type Omission,
   type PartitionOffsetRange,
   type ReplaySourceSpec,
   type SourceBounds,
@@ -33,7 +32,6 @@ import {
   type SourceChunk,
   type SourceRange,
   type SourceReadOptions,
-  type SourceSettings,
   type SourceTopic,
   type SplitPoint,
 } from '../source.ts'
@@ -73,31 +71,15 @@ export class BucketReader {
     return (await this.#schemas.exist(options)) ? this.#schemas : null
   }
 
-  async clusterId(options: SourceCallOptions): Promise<string> {
-    return (await this.#open(options)).clusterId()
-  }
-
-  async topicNames(options: SourceCallOptions): Promise<string[]> {
-    return await (await this.#open(options)).topicNames(options)
-  }
-
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
-    const topic = await (await this.#open(options)).topic(nameOrId, options)
+    const topic = await (await this.catalog(options)).topic(nameOrId, options)
     this.#topicIds.set(topic.topic, topic.topicId)
     this.#schemas.noteTopic(topic.topicId)
     return topic
   }
 
-  async settings(topicId: string, options: SourceCallOptions): Promise<SourceSettings | null> {
-    return await (await this.#open(options)).settings(topicId, options)
-  }
-
-  async omissions(topic: SourceTopic, selected: readonly number[], options: SourceCallOptions): Promise<Omission[]> {
-    return await (await this.#open(options)).omissions(topic, selected, options)
-  }
-
   async bounds(partitions: readonly TopicPartition[], options: SourceCallOptions): Promise<SourceBounds[]> {
-    const catalog = await this.#open(options)
+    const catalog = await this.catalog(options)
     return await mapConcurrently(partitions, async (partition) => {
       const reference = await this.#referenceTo(partition, options)
       const { history, manifestKey } = await catalog.partition({ ...reference, manifestKey: undefined }, options)
@@ -109,7 +91,7 @@ export class BucketReader {
 
   /** Errors: CORRUPT_MESSAGE if an object that the lookup needs is lost. */
   async offsetsForTime(queries: readonly TimeQuery[], options: SourceCallOptions): Promise<(number | null)[]> {
-    const catalog = await this.#open(options)
+    const catalog = await this.catalog(options)
     const lookUp = async (query: TimeQuery): Promise<number | null> => {
       const reference = await this.#referenceTo(query, options)
       const search = async ({ store, history }: StoredPartition): Promise<number | null> =>
@@ -133,7 +115,7 @@ export class BucketReader {
     partitions: readonly TopicPartition[],
     options: SourceCallOptions,
   ): Promise<(number | null)[]> {
-    const catalog = await this.#open(options)
+    const catalog = await this.catalog(options)
     return await mapConcurrently(partitions, async (partition) =>
       catalog.committedOffset(groupId, await this.#referenceTo(partition, options)),
     )
@@ -141,7 +123,7 @@ export class BucketReader {
 
   async range(range: PartitionOffsetRange, targetBytes: number, options: SourceCallOptions): Promise<SourceRange> {
     if (range.startOffset >= range.endOffset) return { points: [], hosts: [] }
-    const catalog = await this.#open(options)
+    const catalog = await this.catalog(options)
     const stored = await catalog.partition(await this.#referenceTo(range, options), options)
     const { leaderEpochMax, manifestKey } = stored
     const points = await bucketSplitPoints(stored, range, targetBytes, options)
@@ -150,7 +132,7 @@ export class BucketReader {
 
   async *read(split: ReplaySplit, options: SourceReadOptions): AsyncGenerator<SourceChunk, void, undefined> {
     this.#schemas.noteTopic(split.topicId)
-    yield* readBucket(await this.#open({ signal: options.signal }, split), split, options)
+    yield* readBucket(await this.catalog({ signal: options.signal }, split), split, options)
   }
 
   close(): Promise<void> {
@@ -158,7 +140,7 @@ export class BucketReader {
   }
 
   /** @param split its manifest selects the cluster, unless the source's options do. */
-  async #open(options: SourceCallOptions, split?: ReplaySplit): Promise<Catalog> {
+  async catalog(options: SourceCallOptions, split?: ReplaySplit): Promise<Catalog> {
     const clusterId = this.#clusterId ?? split?.manifestKey?.split('/')[0]
     const catalog = this.#catalogs.get(clusterId) ?? (await openCatalog(this.#store, clusterId, options))
     this.#catalogs.set(clusterId, catalog)

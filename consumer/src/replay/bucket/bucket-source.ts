@@ -8,8 +8,9 @@ import { resolve } from 'node:path'
 import { checkedInteger } from '@stratalog/client'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import { RETRY_TIMEOUT_MS } from '../read-options.ts'
-import type { ReplaySource } from '../source.ts'
+import type { ReplaySource, SourceCallOptions } from '../source.ts'
 import type { BucketReader, BucketSpec } from './bucket-reader.ts'
+import type { Catalog } from './catalog.ts'
 
 /** `endpoint`, `region` and `credentials` apply to S3. A URL parameter of the same name takes precedence. */
 export interface BucketSourceOptions {
@@ -65,15 +66,17 @@ export function bucketSource(url: string, options: BucketSourceOptions = {}): Re
     opening ??= import('./bucket-reader.ts').then((module) => new module.BucketReader(spec))
     return opening
   }
+  const catalog = async (callOptions: SourceCallOptions): Promise<Catalog> => (await open()).catalog(callOptions)
   return {
     kind: 'bucket',
     spec,
     schemas: async (callOptions = {}) => (await open()).schemas(callOptions),
-    clusterId: async (callOptions = {}) => (await open()).clusterId(callOptions),
-    topicNames: async (callOptions = {}) => (await open()).topicNames(callOptions),
+    clusterId: async (callOptions = {}) => (await catalog(callOptions)).clusterId(),
+    topicNames: async (callOptions = {}) => (await catalog(callOptions)).topicNames(callOptions),
     topic: async (name, callOptions = {}) => (await open()).topic(name, callOptions),
-    settings: async ({ topicId }, callOptions = {}) => (await open()).settings(topicId, callOptions),
-    omissions: async (topic, selected, callOptions = {}) => (await open()).omissions(topic, selected, callOptions),
+    settings: async ({ topicId }, callOptions = {}) => (await catalog(callOptions)).settings(topicId, callOptions),
+    omissions: async (topic, selected, callOptions = {}) =>
+      (await catalog(callOptions)).omissions(topic, selected, callOptions),
     bounds: async (partitions, callOptions = {}) => (await open()).bounds(partitions, callOptions),
     offsetsForTime: async (queries, callOptions = {}) => (await open()).offsetsForTime(queries, callOptions),
     committedOffsets: async (groupId, partitions, callOptions = {}) =>

@@ -198,12 +198,7 @@ class ReadAttempts {
     if (nowMs - this.#failingSinceMs > this.#options.retryTimeoutMs) {
       throw error.code === 'OFFSET_NOT_AVAILABLE' ? sourceEndsEarly(this.#split, endOffset, position) : error
     }
-    const { leader } = error
-    if (leader !== null && leader.host !== null && leader.port !== null) {
-      const address = { brokerId: leader.leaderId, host: leader.host, port: leader.port }
-      const update = { leader: address, leaderEpoch: leader.leaderEpoch }
-      if (this.#client.metadata.applyLeader(topic, partition, update)) return
-    }
+    if (this.#client.metadata.applyLeaderHint(topic, partition, error.leader)) return
     await delay(leaderBackoffDelayMs(this.#failureCount, Math.random), this.#signal)
   }
 

@@ -119,11 +119,6 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
   }
 }
 
-/** Like {@link clusterSource}, but the source closes the client. */
-export function clusterSourceOwningClient(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
-  return { ...clusterSource(client, options), [Symbol.asyncDispose]: () => client.close() }
-}
-
 /** Finds the partitions in which an open transaction hides records that may have been acknowledged. */
 async function heldBackTails(
   client: Client,
@@ -173,13 +168,8 @@ async function committedOffsets(
   topicPartitions: readonly TopicPartition[],
   callOptions: SourceCallOptions,
 ): Promise<(number | null)[]> {
-  const topics = [...new Set(topicPartitions.map(({ topic }) => topic))]
-  const selection = topics.map((topic) => ({
-    topic,
-    partitions: topicPartitions.flatMap((topicPartition) =>
-      topicPartition.topic === topic ? [topicPartition.partition] : [],
-    ),
-  }))
+  const byTopic = Map.groupBy(topicPartitions, ({ topic }) => topic)
+  const selection = Array.from(byTopic, ([topic, all]) => ({ topic, partitions: all.map((each) => each.partition) }))
   const offsets = new Map<string, number | null>()
   for (const { topic, partition, offset, error } of await client.admin.fetchOffsets(groupId, selection, callOptions)) {
     if (error !== null) throw error
@@ -191,18 +181,11 @@ async function committedOffsets(
 /** The brokers with a replica of the partition, the leader first. */
 async function hostsOf(
   client: Client,
-  topicPartition: TopicPartition,
-  callOptions: SourceCallOptions,
+  { topic, partition }: TopicPartition,
+  options: SourceCallOptions,
 ): Promise<ReplayHost[]> {
-  const partitionMetadata = (await client.metadata.topic(topicPartition.topic, callOptions)).partitions[
-    topicPartition.partition
-  ]
-  if (partitionMetadata === undefined) return []
-  const ids = new Set([
-    ...(partitionMetadata.leaderId === null ? [] : [partitionMetadata.leaderId]),
-    ...partitionMetadata.replicas,
-  ])
-  return [...ids].flatMap((brokerId) => {
+  const { leaderId = null, replicas = [] } = (await client.metadata.topic(topic, options)).partitions[partition] ?? {}
+  return [...new Set(leaderId === null ? replicas : [leaderId, ...replicas])].flatMap((brokerId) => {
     const broker = client.metadata.brokers.find((candidate) => candidate.brokerId === brokerId)
     return broker === undefined ? [] : [{ brokerId, host: broker.host, port: broker.port }]
   })

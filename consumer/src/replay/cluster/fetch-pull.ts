@@ -4,7 +4,8 @@
  * is in memory.
  */
 import { type BrokerAddress, type Client, formatAddress, onAbort } from '@stratalog/client'
-import { fromErrorDetail, StratalogError, stratalog } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, StratalogError, stratalog } from '@stratalog/proto'
+import { ChangeSignal } from '../../change-signal.ts'
 import { FetchStream } from '../../fetch-stream.ts'
 import { type Isolation, isolationField } from '../../isolation.ts'
 import type { ReplaySplit } from '../manifest.ts'
@@ -91,7 +92,7 @@ class Inbox {
   readonly #unread: PulledData[] = []
   #position: number
   #error: StratalogError | null = null
-  #wake: (() => void) | null = null
+  readonly #changed = new ChangeSignal()
   #lastMessageMs = performance.now()
   #lastProgressMs = performance.now()
   isConnectionDead = false
@@ -111,19 +112,19 @@ class Inbox {
         return
       }
       const nextOffset = Math.max(this.#position, entry.nextOffset ?? 0)
-      const bytes = toBuffer(entry.recordBatches)
+      const bytes = bufferOf(entry.recordBatches) ?? Buffer.alloc(0)
       if (bytes.length === 0 && nextOffset === this.#position) continue
       this.#position = nextOffset
       this.#lastProgressMs = this.#lastMessageMs
       this.#unread.push({ bytes, nextOffset, leaderEpoch: entry.leaderEpoch ?? 0 })
     }
-    this.#wakeUp()
+    this.#changed.notify()
   }
 
   /** Records an error; the first one wins. Data that arrived before it can still be taken. */
   fail(error: StratalogError): void {
     this.#error ??= error
-    this.#wakeUp()
+    this.#changed.notify()
   }
 
   /** Waits for the next data; returns null at the end of the range. */
@@ -136,9 +137,7 @@ class Inbox {
       }
       if (this.#position >= this.#options.split.endOffset) return null
       if (this.#error !== null) throw this.#error
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
+      await this.#changed.wait()
     }
   }
 
@@ -157,21 +156,10 @@ class Inbox {
       this.fail(new StratalogError('STALLED', text))
     }
   }
-
-  #wakeUp(): void {
-    const wake = this.#wake
-    this.#wake = null
-    wake?.()
-  }
 }
 
 function endedEarly({ split, broker }: PullOptions): StratalogError {
   const { topic, partition } = split
   const text = `${formatAddress(broker)} ended the stream before the range was read`
   return new StratalogError('NETWORK_EXCEPTION', text, { topic, partition })
-}
-
-function toBuffer(bytes: Uint8Array | null | undefined): Buffer {
-  if (!bytes) return Buffer.alloc(0)
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -34,9 +34,7 @@ const accessByClient = new WeakMap<Client, SourceAccess>()
 
 /** Returns the settings for worker threads, and serves the threads' credential requests until the client is closed. */
 export function shareAccess(client: Client): SourceAccess {
-  const access = accessByClient.get(client) ?? openAccess(client)
-  accessByClient.set(client, access)
-  return access
+  return accessByClient.getOrInsertComputed(client, openAccess)
 }
 
 function openAccess(client: Client): SourceAccess {

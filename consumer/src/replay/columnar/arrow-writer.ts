@@ -6,7 +6,7 @@
  * only for the first table. Every table's end-of-stream marker is removed, and `finish` writes one at the end.
  */
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import { invariant } from '@stratalog/proto'
+import { bufferOf, invariant } from '@stratalog/proto'
 import { setOwn } from '@stratalog/registry'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
@@ -174,7 +174,7 @@ class ArrowTableWriter implements TableWriter {
     const codec = this.#codec === 'zstd' ? { codec: arrow.CompressionType.ZSTD } : {}
     const encoded = arrow.tableToIPC(table, { format: 'stream', ...codec })
     invariant(encoded !== null, 'tableToIPC must return the bytes when it has no sink')
-    const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
+    const bytes = bufferOf(encoded)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream must end with its end-of-stream marker')
     // A schema message has no body.

@@ -3,6 +3,7 @@ import { isDecimal } from '@stratalog/proto'
 import { doubleOf, int64Of, isJsonObject, ownField, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
 import { Decimal, isQuotedNumber } from '@stratalog/proto/json-text'
 import { parseDate, parseDecimal, parseTime, parseTimestamp, setOwn } from '@stratalog/registry'
+import { int32Of } from '../sinks/field-cell.ts'
 import { epochInstant, parseInstant, toEpochUnits } from '../sinks/instant.ts'
 import {
   ConversionReport,
@@ -27,7 +28,6 @@ import {
   type TimestampType,
 } from './table-type.ts'
 
-const LONE_SURROGATE = /\p{Surrogate}/u
 const NANOSECOND_DIGITS = 9
 const NANOSECONDS_PER_DAY = 86_400_000_000_000n
 const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
@@ -76,7 +76,7 @@ export function defaultCell({ json, isBytes, isFloat }: FieldDefault, to: TableT
 }
 
 function isMap(value: unknown): boolean {
-  return isJsonObject(value) && !Object.keys(value).some((key) => LONE_SURROGATE.test(key))
+  return isJsonObject(value) && Object.keys(value).every((key) => key.isWellFormed())
 }
 
 /** Release 0.3.0 kept the value of a union in `_rest` with the name of its branch. */
@@ -88,7 +88,7 @@ function withoutBranchName(value: unknown): unknown {
 function textConverter(to: TextType, path: string): Convert {
   return (value: unknown, report) => {
     if (typeof value === 'string') {
-      if (LONE_SURROGATE.test(value)) return report.mismatch(path, to)
+      if (!value.isWellFormed()) return report.mismatch(path, to)
       return spelledAs(to, value)
     }
     if (to.timeDigits !== undefined) return report.mismatch(path, { kind: 'time', digits: to.timeDigits })
@@ -201,10 +201,7 @@ function numberConverter(to: ScalarType, path: string, isDecoded: boolean): Conv
 function exactReader(to: ScalarType, isDecoded: boolean): (number: number | string) => TableValue {
   switch (to.kind) {
     case 'int32':
-      return (number) => {
-        const integer = Number(int64Of(number) ?? Number.NaN)
-        return (integer | 0) === integer ? integer : null
-      }
+      return int32Of
     case 'int64':
       return (number) => {
         const integer = int64Of(number)

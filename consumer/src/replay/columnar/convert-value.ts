@@ -13,6 +13,7 @@ import {
   isLogical,
   membersOf,
   type StructType,
+  scaleOf,
   setOwn,
   toJsonText,
   UnderlyingValue,
@@ -212,9 +213,4 @@ function widening(from: DataType, to: ScalarType): ((value: never) => TableValue
   if (!isScalable || scaleOf(from) > scaleOf(to)) return null
   const factor = 10n ** BigInt(scaleOf(to) - scaleOf(from))
   return factor === 1n && from.kind === to.kind ? unchanged : (value: bigint | number) => BigInt(value) * factor
-}
-
-function scaleOf(type: DataType): number {
-  if (type.kind === 'decimal') return type.scale
-  return 'digits' in type ? type.digits : 0
 }

@@ -36,7 +36,6 @@ const STATED_SCALE_MAX = 20
 /** These bound the size of a table's metadata. Larger enums follow no renames, and larger defaults do not apply. */
 const SYMBOL_COUNT_MAX = 1000
 const DEFAULT_CHARS_MAX = 65_536
-const LONE_SURROGATE = /\p{Surrogate}/gu
 
 /**
  * If the type has too many leaves, its deepest levels become JSON. The outermost level is always kept.
@@ -106,7 +105,7 @@ export function withRolesLast<Field extends Pick<TableField, 'role'>>(fields: re
  */
 export function claimName(usedNames: Set<string>, wanted: string): string {
   // A lone surrogate cannot be written in UTF-8.
-  let name = wanted.replace(LONE_SURROGATE, '\ufffd')
+  let name = wanted.toWellFormed()
   while (name === '' || usedNames.has(name.toLowerCase())) name += '_'
   usedNames.add(name.toLowerCase())
   return name

@@ -109,8 +109,6 @@ class ParquetRowGroup {
   }
 }
 
-export type { ParquetCodec }
-
 /** Returns a factory for writers. Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
 export async function loadParquetWriter(): Promise<
   (target: ByteTarget, columns: readonly TableField[], codec: ParquetCodec) => TableWriter

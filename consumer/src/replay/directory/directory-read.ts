@@ -17,7 +17,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { batchCorrupt, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
-import { emptyChunk, type SourceChunk, type SourceReadOptions } from '../source.ts'
+import { emptyChunk, type PartitionOffsetRange, type SourceChunk, type SourceReadOptions } from '../source.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch, isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
 import { type PartitionState, partitionState, readableEnd } from './partition-bounds.ts'
@@ -190,7 +190,7 @@ async function readCheckedState(
   return state
 }
 
-async function checkTopic(dataDir: DataDirectory, split: ReplaySplit): Promise<FoundPartition> {
+export async function checkTopic(dataDir: DataDirectory, split: PartitionOffsetRange): Promise<FoundPartition> {
   const location = await dataDir.partition(split.topic, split.partition)
   if (location.topicId !== split.topicId) throw topicRecreated(split, location.topicId)
   return location

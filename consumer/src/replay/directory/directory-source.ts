@@ -17,14 +17,14 @@ import {
   type TopicPartition,
 } from '@stratalog/proto'
 import { type BatchView, decodeBatchSync } from '@stratalog/proto/records'
-import { invalidField, topicRecreated } from '../errors.ts'
+import { invalidField } from '../errors.ts'
 import { wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
-import type { ReplaySource, SourceBounds, SourceCallOptions, SplitPoint } from '../source.ts'
+import type { ReplaySource, SourceCallOptions, SplitPoint } from '../source.ts'
 import { DataDirectory } from './data-directory.ts'
 import { directoryOmissions } from './directory-omissions.ts'
-import { readDirectory } from './directory-read.ts'
+import { checkTopic, readDirectory } from './directory-read.ts'
 import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, readTimeIndex, walkHeaders } from './header-walk.ts'
 import { clipRanges } from './missing-ranges.ts'
 import { type PartitionState, partitionState, visibleBounds } from './partition-bounds.ts'
@@ -93,14 +93,10 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     settings: ({ topicId }) => readStoredTopic(dir, topicId),
     omissions: (topic, selected) => directoryOmissions(dataDir, topic, selected, unsafeToLogEnd),
     async bounds(partitions) {
-      const bounds: SourceBounds[] = []
-      for (const location of partitions) bounds.push(await visibleBounds(await stateOf(location)))
-      return bounds
+      return await Array.fromAsync(partitions, async (location) => visibleBounds(await stateOf(location)))
     },
     async offsetsForTime(queries) {
-      const offsets: (number | null)[] = []
-      for (const query of queries) offsets.push(await offsetForTime(() => stateOf(query), query.timestampMs))
-      return offsets
+      return await Array.fromAsync(queries, (query) => offsetForTime(() => stateOf(query), query.timestampMs))
     },
     async committedOffsets(groupId) {
       throw invalidField(
@@ -111,9 +107,7 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     async range(range, targetBytes) {
       const { startOffset, endOffset } = range
       if (startOffset >= endOffset) return { points: [], hosts: [] }
-      const location = await dataDir.partition(range.topic, range.partition)
-      if (location.topicId !== range.topicId) throw topicRecreated(range, location.topicId)
-      const state = await partitionState(dataDir, location, unsafeToLogEnd)
+      const state = await partitionState(dataDir, await checkTopic(dataDir, range), unsafeToLogEnd)
       const missing = clipRanges(state.missing, startOffset, endOffset)
       return { points: await splitPoints(state, startOffset, endOffset, targetBytes), hosts: [], missing }
     },
@@ -150,7 +144,6 @@ async function splitPoints(
 ): Promise<SplitPoint[]> {
   const cuts: Cut[] = []
   let bytesBefore = 0
-  let totalBytes = 0
   for (const [index, segment] of segments.entries()) {
     const segmentEnd = segments[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER
     if (segmentEnd <= startOffset || segment.baseOffset >= endOffset) continue
@@ -167,11 +160,10 @@ async function splitPoints(
         cuts.push({ offset, bytePosition: concatenatedPosition, leaderEpoch })
     }
     bytesBefore += Math.max(0, endPosition - startPosition)
-    totalBytes = bytesBefore
   }
   return cuts.map(({ offset, bytePosition, leaderEpoch }, index) => ({
     offset: index === 0 ? startOffset : offset,
-    bytes: (cuts[index + 1]?.bytePosition ?? totalBytes) - bytePosition,
+    bytes: (cuts[index + 1]?.bytePosition ?? bytesBefore) - bytePosition,
     leaderEpoch,
   }))
 }

@@ -1,6 +1,6 @@
 /** Joins the parts of an append's plan, and checks that a given plan continues an export. */
 import { type TopicPartition, topicPartitionKey } from '@stratalog/proto'
-import type { ReplayManifest, ReplayPartition, ReplayTopic } from '../manifest.ts'
+import { plannedPartitions, type ReplayManifest, type ReplayPartition, type ReplayTopic } from '../manifest.ts'
 import { manifestId } from '../manifest-id.ts'
 import { cannotAppend, checkTopics } from './append-errors.ts'
 import type { ExistingExport } from './existing-export.ts'
@@ -36,28 +36,21 @@ export function checkContinuesExport(existing: ExistingExport, manifest: ReplayM
   const interrupted = existing.interrupted?.manifest
   const starts = startsOf(manifest)
   for (const [key, start] of starts) {
-    const { endOffset: end = start.offset, stableEnd = end } = exported.get(key) ?? {}
-    if (start.offset >= end && start.offset <= stableEnd) continue
-    const reason = `the plan starts at offset ${start.offset} of ${start.topic}-${start.partition}, but the export ends at ${end}`
+    const { endOffset: end = start.startOffset, stableEnd = end } = exported.get(key) ?? {}
+    if (start.startOffset >= end && start.startOffset <= stableEnd) continue
+    const reason = `the plan starts at offset ${start.startOffset} of ${start.topic}-${start.partition}, but the export ends at ${end}`
     throw cannotAppend(existing, reason, hint)
   }
   if (interrupted === undefined) return
   const splitIds = new Set(manifest.splits.map(({ id }) => id))
   const isIncluded =
     interrupted.splits.every(({ id }) => splitIds.has(id)) &&
-    [...startsOf(interrupted)].every(([key, { offset }]) => starts.get(key)?.offset === offset)
+    [...startsOf(interrupted)].every(([key, { startOffset }]) => starts.get(key)?.startOffset === startOffset)
   if (!isIncluded) throw cannotAppend(existing, 'its last run was interrupted, and the plan does not include it', hint)
 }
 
-function startsOf({ topics }: PlanPart): Map<string, TopicPartition & { readonly offset: number }> {
-  return new Map(
-    topics.flatMap(({ topic, partitions }) =>
-      partitions.map(({ partition, startOffset: offset }) => [
-        topicPartitionKey(topic, partition),
-        { topic, partition, offset },
-      ]),
-    ),
-  )
+function startsOf(part: PlanPart): Map<string, TopicPartition & { readonly startOffset: number }> {
+  return new Map(plannedPartitions(part).map((each) => [topicPartitionKey(each.topic, each.partition), each]))
 }
 
 function joinRanges(first: ReplayPartition | undefined, second: ReplayPartition): ReplayPartition {

@@ -4,7 +4,7 @@ import { compareLog } from '../ancestry/compare-log.ts'
 import { sourceLog } from '../ancestry/source-log.ts'
 import { decodeTrail, type Trail } from '../ancestry/trail.ts'
 import { logDiverged } from '../errors.ts'
-import type { ReplayManifest } from '../manifest.ts'
+import { plannedPartitions, type ReplayManifest } from '../manifest.ts'
 import type { ReplaySource } from '../source.ts'
 import type { ExportTotals } from './summary.ts'
 import type { SplitResult } from './thread-messages.ts'
@@ -27,11 +27,8 @@ export function copiedRanges(
   manifest: ReplayManifest,
   results: readonly SplitResult[],
 ): CopiedRange[] {
-  const planned = manifest.topics.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partition }) => ({ topic, partition })),
-  )
   const exported = (earlier?.partitions ?? []).flatMap((each) => copiedRange(each, each.trail))
-  return [...inPartitions(exported, planned), ...copiedSplits(manifest, results)]
+  return [...inPartitions(exported, plannedPartitions(manifest)), ...copiedSplits(manifest, results)]
 }
 
 export function inPartitions(ranges: readonly CopiedRange[], partitions: readonly TopicPartition[]): CopiedRange[] {

@@ -4,7 +4,7 @@
  */
 import { topicPartitionKey } from '@stratalog/proto'
 import { decodeTrail, encodeTrail, joinTrails } from '../ancestry/trail.ts'
-import type { ReplayTopic } from '../manifest.ts'
+import { plannedPartitions, type ReplayTopic } from '../manifest.ts'
 import type { CopiedRange } from './check-ancestry.ts'
 import { describeLosses, type ExportPartition, type ExportTotals, type ReplaySummary } from './summary.ts'
 
@@ -26,11 +26,8 @@ export function addRun(
   planned: readonly ReplayTopic[] = [],
   copied: readonly CopiedRange[] = [],
 ): ExportTotals {
-  const stableEnds = new Map(
-    planned.flatMap(({ topic, partitions }) =>
-      partitions.map(({ partition, stableEnd }) => [topicPartitionKey(topic, partition), stableEnd]),
-    ),
-  )
+  const ranges = plannedPartitions({ topics: planned })
+  const stableEnds = new Map(ranges.map((each) => [topicPartitionKey(each.topic, each.partition), each.stableEnd]))
   const partitions = partitionsByKey(totals)
   const trails = new Map([...partitions].map(([key, { trail }]) => [key, decodeTrail(trail)]))
   for (const { topic, partition, trail } of copied) {

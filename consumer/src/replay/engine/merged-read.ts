@@ -53,11 +53,7 @@ export interface MergedRun {
 /** @param splits the unfinished ones, in the order of the manifest. */
 export async function readMerged(splits: readonly ReplaySplit[], sink: MergingSink, run: MergedRun): Promise<void> {
   const positions = { ...run.positions }
-  const splitsByKey = new Map<string, ReplaySplit[]>()
-  for (const split of splits) {
-    const key = topicPartitionKey(split.topic, split.partition)
-    if (splitsByKey.get(key)?.push(split) === undefined) splitsByKey.set(key, [split])
-  }
+  const splitsByKey = Map.groupBy(splits, ({ topic, partition }) => topicPartitionKey(topic, partition))
   const readPartition = partitionReaders(run, splitsByKey.size, sink.tracksKeys)
   /** The cursor with the next record is last. */
   const queue: Cursor[] = []

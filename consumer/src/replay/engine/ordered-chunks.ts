@@ -5,6 +5,7 @@
  * Memory is bounded by credit: a worker may send only a limited amount ahead, and regains a chunk's credit when the
  * consumer has taken the chunk.
  */
+import { ChangeSignal } from '../../change-signal.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SplitResult } from './thread-messages.ts'
 
@@ -22,7 +23,7 @@ type Item =
 export class OrderedChunks {
   readonly #order: readonly ReplaySplit[]
   readonly #queues: ReadonlyMap<string, Item[]>
-  #wake: () => void = () => {}
+  readonly #changed = new ChangeSignal()
 
   constructor(order: readonly ReplaySplit[]) {
     this.#order = order
@@ -54,17 +55,12 @@ export class OrderedChunks {
 
   async #next(splitId: string): Promise<Item> {
     const queue = this.#queues.get(splitId) ?? []
-    for (;;) {
-      const item = queue.shift()
-      if (item !== undefined) return item
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
-    }
+    while (queue.length === 0) await this.#changed.wait()
+    return queue.shift()!
   }
 
   #push(splitId: string, item: Item): void {
     this.#queues.get(splitId)?.push(item)
-    this.#wake()
+    this.#changed.notify()
   }
 }

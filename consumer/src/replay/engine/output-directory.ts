@@ -4,7 +4,7 @@
  * append-only file, which the class Journal reads and writes.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { ReplayManifest } from '../manifest.ts'
+import { plannedPartitions, type ReplayManifest } from '../manifest.ts'
 import {
   CHECKPOINT_FILE,
   INCOMPLETE_FILE,
@@ -113,15 +113,9 @@ export class OutputDirectory {
 
   /** Removes unfinished files of a run that was killed. Errors: OUTPUT_FAILED. */
   removeUnfinishedFiles(manifest: ReplayManifest): void {
-    for (const { topic, partitions } of manifest.topics) {
-      for (const { partition } of partitions) {
-        const partitionPath = `topic=${topic}/part=${partition}`
-        for (const directory of [
-          `${this.path}/${partitionPath}`,
-          `${this.path}/${REJECTS_DIRECTORY}/${partitionPath}`,
-        ]) {
-          withOutputErrors(this.path, () => this.#removeTemporaries(directory))
-        }
+    for (const { topic, partition } of plannedPartitions(manifest)) {
+      for (const root of [this.path, `${this.path}/${REJECTS_DIRECTORY}`]) {
+        withOutputErrors(this.path, () => this.#removeTemporaries(`${root}/topic=${topic}/part=${partition}`))
       }
     }
   }

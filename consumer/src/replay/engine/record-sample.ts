@@ -1,7 +1,7 @@
 /** Reads a sample of a replay's records, across many splits (offset ranges of partitions). */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
-import { type ReplayManifest, type ReplaySplit, wholeSplit } from '../manifest.ts'
+import { plannedPartitions, type ReplayManifest, type ReplaySplit, wholeSplit } from '../manifest.ts'
 import type { ReadSplitOptions } from '../read-options.ts'
 import { readSplit } from '../read-split.ts'
 import type { ReplayDecoder } from '../schemas/replay-decoder.ts'
@@ -54,9 +54,7 @@ export async function sampleRecords<From extends SampleSource>(from: From, visit
 }
 
 async function nearbySplits({ source, manifest, readOptions: { signal } }: SampleSource): Promise<ReplaySplit[]> {
-  const ranges = manifest.topics.flatMap(({ topic, topicId, partitions }) =>
-    partitions.map(({ partition, endOffset }) => ({ topic, topicId, partition, endOffset })),
-  )
+  const ranges = plannedPartitions(manifest)
   if (ranges.length === 0) return []
   const bounds = await source.bounds(ranges, { signal })
   return ranges.flatMap((range, index) => {

@@ -11,10 +11,10 @@ import { onAbort, throwIfAborted } from '@stratalog/client'
 import { InvariantError, type TopicPartition } from '@stratalog/proto'
 import { lostDeletions } from '../errors.ts'
 import { TOMBSTONES_REMOVED } from '../gap.ts'
-import { hasStartTime, type ReplaySplit } from '../manifest.ts'
+import { hasStartTime, plannedPartitions, type ReplaySplit } from '../manifest.ts'
 import { encoderFactory, extensionOf, type FileForm, textCompressionOf } from '../sinks/file-format.ts'
 import { splitFilePath } from '../sinks/file-names.ts'
-import { NODE_OUTPUT_FILES, type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
+import { NODE_OUTPUT_FILES, withOutputErrors } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
 import type { MergingSink, ReplaySink, TextSink } from '../sinks/sink.ts'
 import { SplitFile } from '../sinks/split-file.ts'
@@ -43,12 +43,10 @@ import { WorkerPool } from './worker-pool.ts'
  * rows, so each run rewrites the schema files before it reads.
  */
 class SchemaFiles {
-  readonly #files: OutputFiles
   readonly #directory: string
   readonly #form: FileForm
 
-  constructor(files: OutputFiles, directory: string, form: FileForm) {
-    this.#files = files
+  constructor(directory: string, form: FileForm) {
     this.#directory = directory
     this.#form = form
   }
@@ -70,7 +68,7 @@ class SchemaFiles {
     for (const partition of partitions) {
       const path = this.#pathOf(partition)
       if (topicsWithFile.has(partition.topic)) {
-        withOutputErrors(this.#directory, () => this.#files.remove(`${this.#directory}/${path}`))
+        withOutputErrors(this.#directory, () => NODE_OUTPUT_FILES.remove(`${this.#directory}/${path}`))
         continue
       }
       if (!this.#exists(partition)) await this.#write(partition)
@@ -86,12 +84,12 @@ class SchemaFiles {
   }
 
   #exists(partition: TopicPartition): boolean {
-    return this.#files.exists(`${this.#directory}/${this.#pathOf(partition)}`)
+    return NODE_OUTPUT_FILES.exists(`${this.#directory}/${this.#pathOf(partition)}`)
   }
 
   async #write(partition: TopicPartition): Promise<void> {
     const makeEncoder = await encoderFactory(this.#form)
-    const file = new SplitFile(this.#files, this.#directory, this.#pathOf(partition))
+    const file = new SplitFile(NODE_OUTPUT_FILES, this.#directory, this.#pathOf(partition))
     try {
       const compression = textCompressionOf(this.#form)
       const compressor = compression === null ? null : new StreamCompressor(file, compression)
@@ -179,8 +177,9 @@ class ReplayRun {
     const form = header.resolved as FileForm | null
     this.#form = form
     this.#decode = decode
-    const schemaFiles = sink.kind === 'files' ? new SchemaFiles(NODE_OUTPUT_FILES, sink.dir, form!) : null
-    if (header.earlier !== undefined) await schemaFiles?.rewrite(partitionsOf(header))
+    const schemaFiles = sink.kind === 'files' ? new SchemaFiles(sink.dir, form!) : null
+    if (header.earlier !== undefined)
+      await schemaFiles?.rewrite([...header.earlier.partitions, ...plannedPartitions(manifest)])
     if (sink.kind === 'text' && manifest.splits.length === 0 && !isResumed) await writeHeader(sink, form!)
     const meter = new ProgressMeter(manifest.splits, performance.now())
     for (const entry of entries) {
@@ -253,17 +252,14 @@ class ReplayRun {
   }
 
   #readMerged(splits: readonly ReplaySplit[], entries: readonly JournalEntry[], meter: ProgressMeter): Promise<void> {
-    return readMerged(
-      splits.filter(({ id }) => !this.#results.has(id)),
-      this.#options.sink as MergingSink,
-      {
-        options: this.#options,
-        resolved: this.#resolved,
-        meter,
-        positions: entries.at(-1)?.positions,
-        finish: (entry) => this.#recordFinishedSplit(entry, entry.sinkState, meter),
-      },
-    )
+    const remaining = splits.filter(({ id }) => !this.#results.has(id))
+    return readMerged(remaining, this.#options.sink as MergingSink, {
+      options: this.#options,
+      resolved: this.#resolved,
+      meter,
+      positions: entries.at(-1)?.positions,
+      finish: (entry) => this.#recordFinishedSplit(entry, entry.sinkState, meter),
+    })
   }
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
@@ -323,14 +319,6 @@ function chunkConsumerOf(sink: ReplaySink, finish: (result: SplitResult, sinkSta
     take: (split, bytes) => sink.records(unpackRecords(bytes), split),
     finish: async (split, result) => finish(result, await sink.splitDone?.(split)),
   }
-}
-
-/** The partitions of this run and of the earlier ones; some may occur twice. */
-function partitionsOf({ manifest, earlier }: JournalHeader): TopicPartition[] {
-  const planned = manifest.topics.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partition }) => ({ topic, partition })),
-  )
-  return [...(earlier?.partitions ?? []), ...planned]
 }
 
 /** Writes the header of a stream without splits, if its format has one. */

@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ReplayGap } from '../gap.ts'
-import type { ReplayManifest, ReplayTopic } from '../manifest.ts'
+import { plannedPartitions, type ReplayManifest, type ReplayTopic } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'
 import type { FileForm } from '../sinks/file-format.ts'
 import { type Misfit, type MisfitReason, mergeMisfits } from '../sinks/misfits.ts'
@@ -198,18 +198,10 @@ function sumOf(results: readonly SplitCounts[]): SplitCounts {
 }
 
 function partitionsOf(manifest: ReplayManifest, byId: ReadonlyMap<string, SplitResult>): PartitionSummary[] {
-  return manifest.topics.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partition, startOffset, endOffset }) => {
-      const partitionSplits = manifest.splits.filter((split) => split.topic === topic && split.partition === partition)
-      return {
-        topic,
-        partition,
-        startOffset,
-        endOffset,
-        ...sumOf(partitionSplits.flatMap(({ id }) => byId.get(id) ?? [])),
-      }
-    }),
-  )
+  return plannedPartitions(manifest).map(({ topic, partition, startOffset, endOffset }) => {
+    const splits = manifest.splits.filter((split) => split.topic === topic && split.partition === partition)
+    return { topic, partition, startOffset, endOffset, ...sumOf(splits.flatMap(({ id }) => byId.get(id) ?? [])) }
+  })
 }
 
 function fileOf({ splitId }: SplitResult, file: WrittenFile | null, recordCount: number): FileSummary[] {

@@ -7,7 +7,7 @@
  */
 
 import type { Worker } from 'node:worker_threads'
-import { StratalogError } from '@stratalog/proto'
+import { bufferOf, StratalogError } from '@stratalog/proto'
 import { fromPlainError, startWorker, type WorkerListeners, workerEntry } from '@stratalog/proto/threads'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SplitWorker } from './split-worker.ts'
@@ -86,8 +86,8 @@ export class WorkerPool {
   readonly finished: Promise<void>
   /** Never resolves; rejects with the first failure, even one that occurs after the last split has finished. */
   readonly failed: Promise<never>
-  #resolve: () => void = () => {}
-  #reject: (error: unknown) => void = () => {}
+  readonly #done = Promise.withResolvers<void>()
+  readonly #failure = Promise.withResolvers<never>()
   #remainingCount: number
   /** Whether the output of the next split begins with a header. */
   #withHeader: boolean
@@ -106,22 +106,17 @@ export class WorkerPool {
     this.#unassignedSplits = [...splits]
     this.#remainingCount = splits.length
     this.#withHeader = withHeader
-    this.failed = new Promise((_, reject) => {
-      this.#reject = reject
-    })
-    const done = new Promise<void>((resolve) => {
-      this.#resolve = resolve
-    })
-    this.finished = Promise.race([done, this.failed])
+    this.failed = this.#failure.promise
+    this.finished = Promise.race([this.#done.promise, this.failed])
     this.failed.catch(() => {})
     this.finished.catch(() => {})
-    if (splits.length === 0) this.#resolve()
+    if (splits.length === 0) this.#done.resolve()
     for (let index = 0; index < Math.min(threadCountMax, splits.length); index++) this.#startThread()
   }
 
   /** Ends the run with an error that occurred in the main thread. */
   fail(error: unknown): void {
-    this.#reject(error)
+    this.#failure.reject(error)
   }
 
   async close(): Promise<void> {
@@ -151,9 +146,8 @@ export class WorkerPool {
         this.#listeners.progress(message.splitId, message.counts, message.position)
         break
       case 'chunk': {
-        const { buffer, byteOffset, byteLength } = message.bytes
-        const onProcessed = (): void => thread.worker.send({ type: 'credit', bytes: byteLength })
-        this.#listeners.chunk(message.splitId, Buffer.from(buffer, byteOffset, byteLength), onProcessed)
+        const onProcessed = (): void => thread.worker.send({ type: 'credit', bytes: message.bytes.length })
+        this.#listeners.chunk(message.splitId, bufferOf(message.bytes), onProcessed)
         break
       }
       case 'done':
@@ -161,7 +155,7 @@ export class WorkerPool {
         break
       case 'failed':
         thread.split = null
-        this.#reject(fromPlainError(message.error))
+        this.fail(fromPlainError(message.error))
     }
   }
 
@@ -170,11 +164,11 @@ export class WorkerPool {
     try {
       this.#listeners.done(result)
     } catch (error) {
-      this.#reject(error)
+      this.fail(error)
       return
     }
     this.#remainingCount--
-    if (this.#remainingCount === 0) this.#resolve()
+    if (this.#remainingCount === 0) this.#done.resolve()
     this.#assignNext(thread)
   }
 
@@ -189,7 +183,7 @@ export class WorkerPool {
   #onThreadEnded({ split }: Thread, cause: unknown): void {
     const during = split === null ? '' : ` while it read ${split.id}`
     const why = cause instanceof Error ? `: ${cause.message}` : ''
-    this.#reject(new StratalogError('WORKER_FAILED', `a worker thread ended${during}${why}`, { cause }))
+    this.fail(new StratalogError('WORKER_FAILED', `a worker thread ended${during}${why}`, { cause }))
   }
 }
 

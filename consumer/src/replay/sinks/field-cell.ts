@@ -23,10 +23,6 @@ const BASE64_PREFIX = 'data:application/octet-stream;base64,'
 const BASE64_PREFIX_BUFFER = Buffer.from(BASE64_PREFIX)
 /** Control characters that are normal in text: tab, line feed, form feed, carriage return, escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
-/** `isWellFormed` exists in all supported runtimes, but not in the type definitions that we compile with. */
-interface UnicodeText {
-  isWellFormed(): boolean
-}
 
 /** Converts a JSON field to a cell: null for a missing or null field, undefined if the column type cannot hold it. */
 export function fieldCell(type: ColumnType, value: unknown, unit?: TimeUnit): Cell | undefined {
@@ -65,7 +61,7 @@ export function describeMismatch({ type, precision, unit }: Column, value: unkno
 /** Returns undefined for a string with a lone surrogate, which JSON can escape but UTF-8 cannot encode. */
 function stringCell(value: unknown): string | undefined {
   if (typeof value !== 'string') return JSON.stringify(value)
-  return (value as unknown as UnicodeText).isWellFormed() ? value : undefined
+  return value.isWellFormed() ? value : undefined
 }
 
 function numberCell<T extends Cell>(value: unknown, convert: (value: number | string) => T | null): T | undefined {
@@ -74,7 +70,7 @@ function numberCell<T extends Cell>(value: unknown, convert: (value: number | st
   return number === null ? undefined : (convert(number) ?? undefined)
 }
 
-function int32Of(value: number | string): number | null {
+export function int32Of(value: number | string): number | null {
   const integer = Number(int64Of(value) ?? Number.NaN)
   return (integer | 0) === integer ? integer : null
 }

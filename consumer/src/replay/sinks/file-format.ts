@@ -95,22 +95,12 @@ export type EncoderFactory = (target: ByteTarget, topicPartition: TopicPartition
 
 /** Checks that the format allows the compression and column mode. Errors: UNSUPPORTED_FORMAT naming what is allowed. */
 export function checkForm(format: FileFormat, compression: FileCompression, mode: ColumnsMode): void {
-  if (!Object.hasOwn(COMPRESSIONS, format)) {
-    throw unsupportedFormat(
-      `${String(format)} is not a known format`,
-      `Use one of ${Object.keys(COMPRESSIONS).join(', ')}.`,
-    )
+  const check = (value: string, allowed: readonly string[], message: string): void => {
+    if (!allowed.includes(value)) throw unsupportedFormat(message, `Use one of ${allowed.join(', ')}.`)
   }
-  const [compressions, modes] = [COMPRESSIONS[format], COLUMN_MODES[format]]
-  if (!compressions.includes(compression)) {
-    throw unsupportedFormat(
-      `${format} cannot be compressed with ${compression}`,
-      `Use one of ${compressions.join(', ')}.`,
-    )
-  }
-  if (!modes.includes(mode)) {
-    throw unsupportedFormat(`${format} does not support ${mode} columns`, `Use one of ${modes.join(', ')}.`)
-  }
+  check(format, Object.keys(COMPRESSIONS), `${String(format)} is not a known format`)
+  check(compression, COMPRESSIONS[format], `${format} cannot be compressed with ${compression}`)
+  check(mode, COLUMN_MODES[format], `${format} does not support ${mode} columns`)
 }
 
 /** Whether the format stores typed columns, as opposed to text. */

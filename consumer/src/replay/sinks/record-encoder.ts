@@ -52,12 +52,6 @@ export class ChunkBuffer {
     return this.#chunk
   }
 
-  append(bytes: Uint8Array): void {
-    const chunk = this.ensureCapacity(bytes.length)
-    chunk.set(bytes, this.position)
-    this.position += bytes.length
-  }
-
   appendText(text: string): void {
     const chunk = this.ensureCapacity(text.length * 3)
     this.position += chunk.write(text, this.position)

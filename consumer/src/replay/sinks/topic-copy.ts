@@ -18,7 +18,7 @@ import { crc32c, type LogRecord } from '@stratalog/proto/records'
 import { SCHEMA_ID_HEADERS } from '@stratalog/registry'
 import { hasKeySchemaVersions } from '../../moved-keys.ts'
 import { lostDeletions, partitionError } from '../errors.ts'
-import { hasStartTime, type ReplaySplit, wholeSplit } from '../manifest.ts'
+import { hasStartTime, plannedPartitions, type ReplaySplit, wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import { schemasOf } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
@@ -121,20 +121,13 @@ class TopicCopy implements MergingSink {
   }
 
   async open(context: RecordSinkContext): Promise<void> {
-    const {
-      manifest,
-      doneSplits,
-      isResumed,
-      options: { filter },
-    } = context
+    const { manifest, doneSplits, isResumed } = context
+    const { filter } = context.options
     const { topic, destination, partitioning, signal } = this.#options
     const { partitions, topicId } = await destination.topic(topic, { signal })
     this.#partitionCount = partitions.length
     this.#topicId = topicId
-    const highestSourcePartition = Math.max(
-      -1,
-      ...manifest.topics.flatMap((each) => each.partitions.map((sourcePartition) => sourcePartition.partition)),
-    )
+    const highestSourcePartition = Math.max(-1, ...plannedPartitions(manifest).map(({ partition }) => partition))
     if (partitioning === 'same' && highestSourcePartition >= this.#partitionCount) {
       const message = `${topic} has ${this.#partitionCount} partitions; the source has a partition ${highestSourcePartition}`
       throw new StratalogError('INVALID_PARTITIONS', message, { topic })
