@@ -130,12 +130,7 @@ export class Delivery<K, V> {
   }
 
   cursor(state: PartitionState): PartitionCursor<K, V> {
-    let cursor = this.#cursors.get(state)
-    if (cursor === undefined) {
-      cursor = new PartitionCursor(state)
-      this.#cursors.set(state, cursor)
-    }
-    return cursor
+    return this.#cursors.get(state) ?? this.#cursors.getOrInsert(state, new PartitionCursor(state))
   }
 
   onReady(state: PartitionState): void {

@@ -37,7 +37,6 @@ const SUSPECT_BROKERS = new WeakMap<Client, Set<string>>()
 
 export class FetchStream {
   readonly #client: Client
-  readonly #broker: BrokerAddress
   readonly #handlers: FetchStreamHandlers
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
   readonly #suspectBrokers: Set<string>
@@ -54,10 +53,8 @@ export class FetchStream {
   /** Throws CLIENT_CLOSED if the client is closed. */
   constructor(client: Client, broker: BrokerAddress, handlers: FetchStreamHandlers) {
     this.#client = client
-    this.#broker = broker
     this.#handlers = handlers
-    this.#suspectBrokers = SUSPECT_BROKERS.get(client) ?? new Set()
-    SUSPECT_BROKERS.set(client, this.#suspectBrokers)
+    this.#suspectBrokers = SUSPECT_BROKERS.getOrInsert(client, new Set())
     this.#brokerAddressText = formatAddress(broker)
     // An in-process broker needs no data connection.
     this.#hasRequestedUpgrade = client.options.transport !== null
@@ -128,7 +125,7 @@ export class FetchStream {
   }
 
   #openDataConnection(ticket: Uint8Array): void {
-    this.#dataConnection = this.#client.openData(this.#broker, ticket, {
+    this.#dataConnection = this.#client.openData(this.#stream.address, ticket, {
       onResponse: ({ data }) => {
         this.#suspectBrokers.delete(this.#brokerAddressText)
         this.#onData(data ?? [])

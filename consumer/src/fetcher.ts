@@ -17,7 +17,7 @@ import {
   leaderBackoffDelayMs,
   StratalogError,
 } from '@stratalog/client'
-import { fromErrorDetail, type stratalog } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, type stratalog } from '@stratalog/proto'
 import { isBucketFailure, reportBucketFailure, settleBucketFailure } from './bucket-notice.ts'
 import { FetchSession, type SessionHandlers } from './fetch-session.ts'
 import type { OutOfRangePolicy } from './options.ts'
@@ -66,7 +66,7 @@ export class Fetcher {
   readonly #replicas: ReadReplicas
   readonly #sessionHandlers: SessionHandlers
   #nextSessionId = 1
-  #retryTimer: NodeJS.Timeout | null = null
+  #retryTimer: NodeJS.Timeout | undefined
   #isAttaching = false
   #mustAttachAgain = false
 
@@ -116,7 +116,7 @@ export class Fetcher {
     this.#closing.abort()
     this.#silentBrokers.stop()
     this.#replicas.close()
-    if (this.#retryTimer !== null) clearTimeout(this.#retryTimer)
+    clearTimeout(this.#retryTimer)
     for (const session of this.#sessions.values()) session.close()
     this.#sessions.clear()
     this.#sessionsByAddress.clear()
@@ -167,8 +167,7 @@ export class Fetcher {
 
   #scheduleRetry(): void {
     if (this.#closing.signal.aborted) return
-    if (this.#retryTimer !== null) clearTimeout(this.#retryTimer)
-    this.#retryTimer = null
+    clearTimeout(this.#retryTimer)
     const waits = this.#detachedPartitions().map((partition) => this.#remainingBackoffMs(partition))
     if (waits.length === 0) return
     this.#retryTimer = setTimeout(() => this.attachDetached(), Math.ceil(Math.min(...waits)))
@@ -266,14 +265,10 @@ export class Fetcher {
     const { metadata } = this.#options.client
     const { topic, partition: number } = partition
     const error = fromErrorDetail(detail, { topic, partition: number })
-    const { leader } = error
-    if (leader !== null && leader.host !== null && leader.port !== null) {
-      const address = { brokerId: leader.leaderId, host: leader.host, port: leader.port }
-      // Try a newer leader immediately. Epochs only grow, so this cannot loop.
-      if (metadata.applyLeader(topic, number, { leader: address, leaderEpoch: leader.leaderEpoch })) {
-        this.onSeek(partition)
-        return
-      }
+    // Try a newer leader immediately. Epochs only grow, so this cannot loop.
+    if (metadata.applyLeaderHint(topic, number, error.leader)) {
+      this.onSeek(partition)
+      return
     }
     reportBucketFailure(this.#options.client.notices, partition, error)
     if (error.code === 'UNKNOWN_LEADER_EPOCH') this.#onUnknownEpoch(partition)
@@ -451,5 +446,5 @@ function copyIfSmallPart(batches: Uint8Array | null, messageBytes: number): Buff
   if (batches === null || batches.length === 0) return null
   // Batches from a data connection already have their own buffer, and are not copied.
   if (batches.length * 2 < Math.min(messageBytes, batches.buffer.byteLength)) return Buffer.from(batches)
-  return Buffer.isBuffer(batches) ? batches : Buffer.from(batches.buffer, batches.byteOffset, batches.byteLength)
+  return bufferOf(batches)
 }

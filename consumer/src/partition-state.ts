@@ -197,4 +197,10 @@ export class PartitionState {
     const deletedCount = Math.max(0, logStartOffset - this.fetchPosition)
     return Math.max(0, visibleEnd - this.nextOffset - deletedCount)
   }
+
+  /** Discards the prefetched batches. */
+  clearQueue(): void {
+    this.queue.length = 0
+    this.bufferedBytes = 0
+  }
 }

@@ -370,8 +370,7 @@ export class SubscriptionState {
    */
   truncate(partition: PartitionState, offset: number): number {
     const resumeOffset = Math.min(offset, partition.taken?.nextOffset ?? partition.position)
-    partition.queue.length = 0
-    partition.bufferedBytes = 0
+    partition.clearQueue()
     this.reset(partition, resumeOffset)
     return resumeOffset
   }
@@ -386,8 +385,7 @@ export class SubscriptionState {
 
   /** Fails the partition immediately and drops its buffered records. */
   failNow(partition: PartitionState, error: StratalogError): void {
-    partition.queue.length = 0
-    partition.bufferedBytes = 0
+    partition.clearQueue()
     partition.taken = null
     this.fail(partition, error)
   }
@@ -401,8 +399,7 @@ export class SubscriptionState {
     if (this.#limits.verifyCrc !== true || partition.hasReceivedCorruptBatch) return false
     partition.hasReceivedCorruptBatch = true
     this.#sendStop(partition)
-    partition.queue.length = 0
-    partition.bufferedBytes = 0
+    partition.clearQueue()
     partition.taken = null
     partition.failure = null
     partition.fetchPosition = partition.position
@@ -414,8 +411,7 @@ export class SubscriptionState {
   /** Drops the batches whose delivery has not begun, and fetches them again. */
   dropPrefetched(partition: PartitionState): void {
     if (!partition.queue.some(({ bytes }) => bytes !== null)) return
-    partition.queue.length = 0
-    partition.bufferedBytes = 0
+    partition.clearQueue()
     if (partition.phase === 'failed') return
     this.#sendStop(partition)
     partition.fetchPosition = partition.taken?.nextOffset ?? partition.position
@@ -458,8 +454,7 @@ export class SubscriptionState {
   #discard(partition: PartitionState): void {
     partition.generation++
     partition.returned.clear()
-    partition.queue.length = 0
-    partition.bufferedBytes = 0
+    partition.clearQueue()
     partition.taken = null
     partition.failure = null
   }

@@ -9,7 +9,7 @@
  */
 import type { CommittedOffset } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'
-import { ChangeSignal, Latch } from '../change-signal.ts'
+import { ChangeSignal } from '../change-signal.ts'
 import { createTracker } from '../delivery-tracking.ts'
 import type { PartitionState } from '../partition-state.ts'
 import type { SubscriptionState } from '../subscription-state.ts'
@@ -44,7 +44,7 @@ export class GroupPartition {
   /** When its revocation began, by `performance.now`. */
   revokedAtMs: number | null = null
   /** Completes when `onAssigned` has returned, or will not be called. */
-  readonly started: Latch = new Latch()
+  readonly started: PromiseWithResolvers<void> = Promise.withResolvers()
   /** The controllers of running handlers that have their own signal. They abort when the partition is lost. */
   readonly attempts: Set<AbortController> = new Set()
   readonly #revocation = new AbortController()

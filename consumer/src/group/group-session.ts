@@ -4,7 +4,6 @@
  */
 
 import { StratalogError } from '@stratalog/client'
-import { Latch } from '../change-signal.ts'
 import { type Item, trackDelivery } from '../delivery-tracking.ts'
 import type { PartitionState } from '../partition-state.ts'
 import { type GroupCommits, INTERVAL_COMMIT_TIMEOUT_MS } from './group-commits.ts'
@@ -24,9 +23,9 @@ export class GroupSession<K, V> {
   readonly handover: PartitionHandover
   readonly stalledHandlers: StalledHandlerDetector
   /** Completes when the member has joined the group. */
-  readonly joined: Latch = new Latch()
+  readonly joined: PromiseWithResolvers<void> = Promise.withResolvers()
   /** Completes when the member has left the group or has failed. */
-  readonly left: Latch = new Latch()
+  readonly left: PromiseWithResolvers<void> = Promise.withResolvers()
   readonly #context: GroupContext
   readonly #abortController = new AbortController()
   /**
@@ -116,7 +115,7 @@ export class GroupSession<K, V> {
    */
   async close(timeoutMs: number | undefined): Promise<void> {
     if (!this.endSignal.aborted) this.member.close(timeoutMs)
-    await this.left.done
+    await this.left.promise
   }
 
   stop(): void {
@@ -125,7 +124,7 @@ export class GroupSession<K, V> {
     this.handover.stop()
     this.stalledHandlers.stop()
     this.member.stop()
-    this.left.finish()
+    this.left.resolve()
   }
 
   #onEffect(effect: Exclude<MemberEffect, { readonly kind: 'send' }>): void {
@@ -137,7 +136,7 @@ export class GroupSession<K, V> {
     else if (effect.kind === 'lose') handover.lose(effect.partitions, effect.reason)
     else if (effect.kind === 'suspend') handover.suspend()
     else if (effect.kind === 'resume') handover.resume()
-    else if (effect.kind === 'joined') this.joined.finish()
+    else if (effect.kind === 'joined') this.joined.resolve()
     else {
       this.stop()
       if (effect.kind === 'fail') this.#context.onFailed(effect.error)

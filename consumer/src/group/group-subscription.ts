@@ -135,7 +135,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       const timedOut = new Promise<'late'>((resolve) => {
         cancelDeadline = startDeadline(timeoutMs, () => resolve('late'))
       })
-      const outcome = await Promise.race([joined.done, left.done, timedOut])
+      const outcome = await Promise.race([joined.promise, left.promise, timedOut])
       if (this.#failure !== null) throw this.#failure
       if (this.closed) throw new StratalogError('CLIENT_CLOSED')
       if (outcome === 'late') throw joinTimedOut(this.group, timeoutMs, member.lastError)

@@ -32,7 +32,7 @@ export class MemberDriver {
   readonly #pendingEffects: MemberEffect[] = []
   #isDraining = false
   #isStopped = false
-  #timer: NodeJS.Timeout | null = null
+  #timer: NodeJS.Timeout | undefined
   #inFlight: AbortController | null = null
   /** The error of the last heartbeat; null after a successful one. */
   lastError: StratalogError | null = null
@@ -122,8 +122,7 @@ export class MemberDriver {
   stop(): void {
     this.#isStopped = true
     this.#closing?.end()
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = null
+    clearTimeout(this.#timer)
     this.#inFlight?.abort()
   }
 
@@ -150,8 +149,7 @@ export class MemberDriver {
   }
 
   #scheduleTick(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = null
+    clearTimeout(this.#timer)
     const deadlineMs = this.#membership.nextDeadlineMs
     if (deadlineMs === Number.POSITIVE_INFINITY || this.#membership.isDone) return
     const waitMs = Math.max(0, Math.ceil(deadlineMs - performance.now()))
@@ -201,11 +199,8 @@ export class MemberDriver {
       errorOf: ({ error }) => (error ? fromErrorDetail(error) : null),
       onRetry: (error) => signal.aborted || this.#recordFailure(heartbeat, error),
     })
-    return {
-      memberEpoch: response.memberEpoch,
-      heartbeatIntervalMs: response.heartbeatIntervalMs,
-      assignment: response.assignment ? fromTopics(response.assignment.partitions) : null,
-    }
+    const { memberEpoch, heartbeatIntervalMs, assignment } = response
+    return { memberEpoch, heartbeatIntervalMs, assignment: assignment ? fromTopics(assignment.partitions) : null }
   }
 
   #recordFailure({ memberEpoch }: Heartbeat, error: StratalogError): void {
@@ -226,9 +221,7 @@ export function byTopic(
   const topics = new Map<string, { topic: string; topicId: Uint8Array; partitions: number[] }>()
   for (const { topic, topicId, partition } of partitions) {
     const id = Buffer.from(topicId).toString('hex')
-    const entry = topics.get(id) ?? { topic, topicId, partitions: [] }
-    entry.partitions.push(partition)
-    topics.set(id, entry)
+    topics.getOrInsert(id, { topic, topicId, partitions: [] }).partitions.push(partition)
   }
   return [...topics.values()]
 }

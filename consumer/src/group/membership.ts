@@ -84,7 +84,7 @@ export class Membership {
   #releaseDeadlineMs: number | null = null
   /** Whether the coordinator may know the member. */
   #mayBeRegistered = false
-  #effects: MemberEffect[] = []
+  readonly #effects: MemberEffect[] = []
 
   constructor(settings: MembershipSettings) {
     this.#settings = settings
@@ -245,11 +245,8 @@ export class Membership {
   leaveWhileStalled(stuck: readonly MemberPartition[], reason: StratalogError, nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member') return []
     this.#goal = 'stalled'
-    const owned = stuck.map((partition) => this.#owned.get(partitionKey(partition)))
-    this.#markLost(
-      owned.filter((entry) => entry !== undefined),
-      reason,
-    )
+    const owned = stuck.flatMap((partition) => this.#owned.get(partitionKey(partition)) ?? [])
+    this.#markLost(owned, reason)
     this.#revoke([...this.#owned.values()], nowMs + this.revocationMs)
     return this.#flushEffects(nowMs)
   }
@@ -395,9 +392,7 @@ export class Membership {
     const isUrgent = this.#isUrgent && this.#stage === 'in'
     if (isUrgent || (this.#sendsHeartbeats && this.#inFlightId === null && nowMs >= this.#heartbeatDueMs))
       this.#send(nowMs)
-    const effects = this.#effects
-    this.#effects = []
-    return effects
+    return this.#effects.splice(0)
   }
 
   /**

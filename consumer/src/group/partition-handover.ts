@@ -8,7 +8,7 @@
  */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { messageOf, type TopicPartition } from '@stratalog/proto'
-import { ChangeSignal, Latch } from '../change-signal.ts'
+import { ChangeSignal } from '../change-signal.ts'
 import type { Fetcher } from '../fetcher.ts'
 import type { OutOfRangePolicy } from '../options.ts'
 import type { PartitionState } from '../partition-state.ts'
@@ -59,8 +59,8 @@ export class PartitionHandover {
   readonly #byState = new Map<PartitionState, GroupPartition>()
   readonly #leavingListeners = new Set<(partition: GroupPartition) => void>()
   /** Revoked partitions whose records are all processed, and which have not been reported to Membership yet. */
-  #drainedPartitions: MemberPartition[] = []
-  #suspension: Latch | null = null
+  readonly #drainedPartitions: MemberPartition[] = []
+  #suspension: PromiseWithResolvers<void> | null = null
   /** Resolves when the most recently queued application hook has ended. Hooks run sequentially, without a timeout. */
   #lastHook: Promise<void> = Promise.resolve()
 
@@ -106,12 +106,12 @@ export class PartitionHandover {
 
   /** A promise that resolves when records may be processed again; null if the member is not suspended. */
   get suspended(): Promise<void> | null {
-    return this.#suspension?.done ?? null
+    return this.#suspension?.promise ?? null
   }
 
   /** Delivers nothing until `resume`, because the group may have removed this member. */
   suspend(): void {
-    this.#suspension = new Latch()
+    this.#suspension = Promise.withResolvers<void>()
     for (const { state } of this.#partitions.values()) if (state !== null) this.#context.subscriptionState.halt(state)
   }
 
@@ -153,20 +153,14 @@ export class PartitionHandover {
   async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
     const partitions = this.#ownedAmong(topicPartitions)
-    const names = partitions
-      .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
-      .map(({ topicAndPartition }) => topicAndPartition)
+    const names = announcedAmong(partitions)
     if (names.length > 0) await this.#runHookReportingErrors('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
     for (const partition of released) this.#remove(partition)
     if (names.length > 0) emit('revoked', names)
-    this.#member.dispatch((membership, nowMs) =>
-      membership.onReleased(
-        released.map(({ topicPartition }) => topicPartition),
-        nowMs,
-      ),
-    )
+    const releasedPartitions = released.map(({ topicPartition }) => topicPartition)
+    this.#member.dispatch((membership, nowMs) => membership.onReleased(releasedPartitions, nowMs))
   }
 
   /** Removes partitions that the member no longer owns, without committing, and calls `onLost`. */
@@ -185,9 +179,7 @@ export class PartitionHandover {
       hint: 'Records that it had not committed are redelivered.',
       details: { group, memberId, partitions: partitions.map(({ topicAndPartition }) => topicAndPartition) },
     })
-    const names = partitions
-      .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
-      .map(({ topicAndPartition }) => topicAndPartition)
+    const names = announcedAmong(partitions)
     if (names.length === 0) return
     const onLostCall = this.#runHookReportingErrors('onLost', async () => options.hooks.onLost?.(names, reason))
     void onLostCall.then(() => emit('lost', { partitions: names, reason }))
@@ -198,7 +190,7 @@ export class PartitionHandover {
   }
 
   #endSuspension(): void {
-    this.#suspension?.finish()
+    this.#suspension?.resolve()
     this.#suspension = null
   }
 
@@ -214,7 +206,6 @@ export class PartitionHandover {
     for (const { partition, start, committed, planned, error } of located) {
       if (partition.revocationSignal.aborted || this.#memberLeftSignal.aborted) continue
       const { offset, leaderEpoch } = start
-      const isSymbolic = planned?.isResolvedStart
       const bounds = planned?.bounds ?? { logStartOffset: 0, highWatermark: offset, visibleEnd: offset }
       const state = subscriptionState.add({
         ...partition.topicPartition,
@@ -222,7 +213,7 @@ export class PartitionHandover {
         endOffset: null,
         bounds,
         lastEpoch: leaderEpoch,
-        isResolvedStart: isSymbolic,
+        isResolvedStart: planned?.isResolvedStart,
       })
       subscriptionState.halt(state)
       this.#byState.set(state, partition)
@@ -234,14 +225,7 @@ export class PartitionHandover {
         partition.state = state
         subscriptionState.fail(state, error)
       }
-      if (planned !== null && planned.reset !== null) {
-        emit('reset', {
-          ...partition.topicAndPartition,
-          from: planned.reset.from,
-          to: offset,
-          error: planned.reset.error,
-        })
-      }
+      if (planned?.reset) emit('reset', { ...partition.topicAndPartition, ...planned.reset, to: offset })
       started.push(partition)
     }
     if (started.length === 0) return
@@ -271,7 +255,7 @@ export class PartitionHandover {
     } catch (cause) {
       onFailed(new StratalogError('HANDLER_FAILED', `onAssigned failed: ${messageOf(cause)}`, { cause }))
     } finally {
-      for (const partition of started) partition.started.finish()
+      for (const partition of started) partition.started.resolve()
       this.assigned.notify()
     }
   }
@@ -279,7 +263,7 @@ export class PartitionHandover {
   async #drainRevoked(partition: GroupPartition): Promise<void> {
     this.#signalRevocation(partition)
     if (partition.state !== null) {
-      await partition.started.done
+      await partition.started.promise
       await partition.whenIdle()
     } else {
       // Revoked before it started. Committing the resolved `latest` offset keeps the next owner from skipping records.
@@ -289,8 +273,7 @@ export class PartitionHandover {
     // Batch the partitions that finish in one event loop turn, so that one commit covers them all.
     if (this.#drainedPartitions.push(partition.topicPartition) > 1) return
     queueMicrotask(() => {
-      const topicPartitions = this.#drainedPartitions
-      this.#drainedPartitions = []
+      const topicPartitions = this.#drainedPartitions.splice(0)
       this.#member.dispatch((membership, nowMs) => membership.onProcessed(topicPartitions, nowMs))
     })
   }
@@ -331,4 +314,9 @@ export class PartitionHandover {
       })
     }
   }
+}
+
+/** The partitions for which `onAssigned` has been called. */
+function announcedAmong(partitions: readonly GroupPartition[]): TopicPartition[] {
+  return partitions.flatMap((each) => (each.wasOnAssignedCalled ? [each.topicAndPartition] : []))
 }

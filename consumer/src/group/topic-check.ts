@@ -26,7 +26,7 @@ export class TopicCheck {
   readonly #client: Client
   readonly #options: ResolvedSubscribeOptions
   readonly #abortController = new AbortController()
-  #timer: NodeJS.Timeout | null = null
+  #timer: NodeJS.Timeout | undefined
   #isRunning = false
   /** False while a topic is missing or the last check failed with a retriable error, so the check must be repeated. */
   #isResolved = true
@@ -38,23 +38,18 @@ export class TopicCheck {
 
   stop(): void {
     this.#abortController.abort()
-    this.#cancelTimer()
+    clearTimeout(this.#timer)
   }
 
   /** Schedules a check after `waitMs`, replacing one that is already scheduled. */
   schedule(waitMs = 0): void {
     if (this.#abortController.signal.aborted || this.#isRunning) return
-    this.#cancelTimer()
+    clearTimeout(this.#timer)
     this.#timer = setTimeout(() => void this.#run(), waitMs).unref()
   }
 
   onAssigned(): void {
     if (!this.#isResolved) this.schedule()
-  }
-
-  #cancelTimer(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = null
   }
 
   async #run(): Promise<void> {

@@ -5,7 +5,6 @@
  * periodic probe checks whether the cluster still responds.
  */
 import { CloseTimer } from '@stratalog/client'
-import { Latch } from '../change-signal.ts'
 
 /** Resolves if the cluster responds. */
 export type Probe = (signal: AbortSignal) => Promise<unknown>
@@ -14,7 +13,7 @@ const PROBE_INTERVAL_MS = 250
 
 export class CloseDeadline {
   readonly #probe: Probe
-  readonly #expired = new Latch()
+  readonly #expired = Promise.withResolvers<void>()
   readonly #abortController = new AbortController()
   readonly #time: CloseTimer
   readonly #timer: NodeJS.Timeout | undefined
@@ -30,7 +29,7 @@ export class CloseDeadline {
     this.#probe = probe
     this.#time = new CloseTimer(timeoutMs, {
       silentMs: () => this.#silentTicks * PROBE_INTERVAL_MS,
-      onOver: this.#expired.finish,
+      onOver: this.#expired.resolve,
     })
     if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#tick(), PROBE_INTERVAL_MS)
   }
@@ -42,7 +41,7 @@ export class CloseDeadline {
   /** Resolves when the work is finished or the time is up. */
   async waitFor(work: Promise<unknown>): Promise<void> {
     try {
-      await Promise.race([work, this.#expired.done])
+      await Promise.race([work, this.#expired.promise])
     } finally {
       this.#time.end()
       clearInterval(this.#timer)

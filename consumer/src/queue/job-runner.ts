@@ -12,7 +12,7 @@ import { Job, type JobStreamContext } from './job.ts'
 import { type ExecutorContext, JobExecutor } from './job-executor.ts'
 import type { JobMessage } from './job-messages.ts'
 import { JobPrefetch } from './job-prefetch.ts'
-import { type JobSeries, openJobSeries } from './job-series.ts'
+import { JobOutputs, type JobSeries, openJobSeries } from './job-series.ts'
 import { loadTakenJobs } from './load-taken-jobs.ts'
 import type { ResolvedWorkOptions } from './work-options.ts'
 import type { WorkStream, WorkStreamOptions } from './work-stream.ts'
@@ -198,10 +198,9 @@ export class JobRunner<T> {
   /** Starts jobs while there is capacity, and requests more. */
   #startAndRequestJobs(): void {
     if (!this.#isActive()) return
-    const capacityAvailable = this.#series?.waitForCapacity() ?? null
-    if (capacityAvailable !== null) {
+    if (this.#series?.isFull) {
       this.#isSuspended = true
-      void capacityAvailable.then(() => this.#resume())
+      void this.#series.changed().then(() => this.#resume())
       return
     }
     const { concurrency } = this.#options
@@ -246,7 +245,7 @@ export class JobRunner<T> {
   async #processJob(message: JobMessage): Promise<void> {
     this.#runningCount++
     const job = new Job(this.#origin, message)
-    const outputs = this.#series?.begin(job) ?? null
+    const outputs = this.#series && new JobOutputs(this.#series, job)
     const startMs = performance.now()
     this.#yieldIfTurnTooLong(startMs)
     let stored: Promise<void> | null = null

@@ -11,7 +11,7 @@ import { whenAborted } from '@stratalog/proto/waiting'
 import type { TransactionSource } from '../group/run/run-options.ts'
 import type { Job } from './job.ts'
 
-type Series = TransactionSeries<unknown, unknown, JobOutputs>
+export type JobSeries = TransactionSeries<unknown, unknown, JobOutputs>
 
 export interface JobSeriesOptions {
   readonly transactions: TransactionSource<unknown, unknown>
@@ -22,8 +22,8 @@ export interface JobSeriesOptions {
 }
 
 /** Opens a series on the producer. Errors: CLIENT_CLOSED if the producer is closed. */
-export async function openJobSeries({ transactions, ...options }: JobSeriesOptions): Promise<JobSeries> {
-  const series = await transactions.transaction((tx) =>
+export function openJobSeries({ transactions, ...options }: JobSeriesOptions): Promise<JobSeries> {
+  return transactions.transaction((tx) =>
     tx.series<JobOutputs>({
       ...options,
       offsetsOf: (all) => combineOffsets(all.map((each) => each.acknowledgement)),
@@ -31,31 +31,6 @@ export async function openJobSeries({ transactions, ...options }: JobSeriesOptio
       onRefused: (outputs, error) => outputs.reject(error),
     }),
   )
-  return new JobSeries(series)
-}
-
-export class JobSeries {
-  readonly #series: Series
-
-  constructor(series: Series) {
-    this.#series = series
-  }
-
-  /**
-   * Returns null while there is capacity for more outputs, or else a promise that resolves when that may have changed.
-   */
-  waitForCapacity(): Promise<void> | null {
-    return this.#series.isFull ? this.#series.changed() : null
-  }
-
-  begin(job: Job<unknown>): JobOutputs {
-    return new JobOutputs(this.#series, job)
-  }
-
-  /** Ends the series; no handler may be running. Jobs still uncommitted after `timeoutMs` are dropped. */
-  end(timeoutMs: number): Promise<void> {
-    return this.#series.end(timeoutMs)
-  }
 }
 
 /** The outputs of one job's handler. */
@@ -68,7 +43,7 @@ export class JobOutputs {
   readonly tx: Outputs<unknown, unknown>
   readonly #commitResult = Promise.withResolvers<boolean>()
 
-  constructor(series: Series, job: Job<unknown>) {
+  constructor(series: JobSeries, job: Job<unknown>) {
     this.#job = job
     this.#input = series.add(this, this)
     this.tx = this.#input.attempt()

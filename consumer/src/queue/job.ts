@@ -85,10 +85,9 @@ export class Job<T> {
     this.#message = message
     this.#held = { delivery, lose: (error) => this.#onLockLost(error) }
     this.#held.onLongHold = (heldMs) => this.#warnOfLongHold(heldMs)
-    const headers = headersOf(message.headers)
-    this.id = jobIdOf(origin.values.queue, idOf(delivery), headers)
+    this.headers = headersOf(message.headers)
+    this.id = jobIdOf(origin.values.queue, idOf(delivery), this.headers)
     this.key = bufferOf(message.key)?.toString() ?? null
-    this.headers = headers
     this.putId = putIdOf(this.headers)
     this.attempt = attemptOf(message)
     this.deliveryCount = delivery.attempt

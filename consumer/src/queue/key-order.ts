@@ -6,14 +6,13 @@
  * other put starts only when all earlier puts of its key have ended.
  */
 import { onAbort } from '@stratalog/client'
-import { Latch } from '../change-signal.ts'
 
 /** Consecutive puts of a key that may be in flight together. */
 interface Stage {
   readonly route: string | null
   /** Resolves when the stage before it has ended; null if there was none. */
   readonly start: Promise<void> | null
-  readonly ended: Latch
+  readonly ended: PromiseWithResolvers<void>
   putCount: number
 }
 
@@ -36,7 +35,9 @@ export class KeyOrder {
   registerPut(key: string, route: string | null): Turn {
     const last = this.#stages.get(key)
     const joinsLastStage = route !== null && last?.route === route && last.putCount > 0
-    const stage = joinsLastStage ? last : { route, start: last?.ended.done ?? null, ended: new Latch(), putCount: 0 }
+    const stage = joinsLastStage
+      ? last
+      : { route, start: last?.ended.promise ?? null, ended: Promise.withResolvers<void>(), putCount: 0 }
     this.#stages.set(key, stage)
     stage.putCount++
     return { start: stage.start, end: () => this.#endPut(key, stage) }
@@ -44,14 +45,14 @@ export class KeyOrder {
 
   /** Resolves when the puts of the key that are in flight now have ended; null if there are none. */
   whenPutsEnded(key: string): Promise<void> | null {
-    return this.#stages.get(key)?.ended.done ?? null
+    return this.#stages.get(key)?.ended.promise ?? null
   }
 
   #endPut(key: string, stage: Stage): void {
     if (--stage.putCount > 0) return
     const finish = (): void => {
       if (this.#stages.get(key) === stage) this.#stages.delete(key)
-      stage.ended.finish()
+      stage.ended.resolve()
     }
     // Finish only after the previous stage has ended. Otherwise, if all puts of this stage were abandoned while
     // waiting, later puts would overtake the previous stage.

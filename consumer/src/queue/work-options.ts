@@ -67,16 +67,13 @@ export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
 
 export type AnyWorkOptions<T> = WorkOptions<T> | TransactionalWorkOptions<T, unknown, unknown>
 
-export interface ResolvedWorkOptions<T> {
+/** A `timeoutMs` of 0 means no limit. */
+export interface ResolvedWorkOptions<T>
+  extends Required<Pick<WorkOptions<T>, 'concurrency' | 'exclusive' | 'timeoutMs' | 'onAbort'>> {
   readonly handler: AnyWorkOptions<T>['handler']
   readonly transactions: TransactionSource<unknown, unknown> | undefined
-  readonly concurrency: number
-  readonly exclusive: boolean
-  /** 0 = no limit. */
-  readonly timeoutMs: number
   readonly onError: FailureDecision | FailureHook<T> | undefined
   readonly signal: AbortSignal | undefined
-  readonly onAbort: AbortOutcome
 }
 
 const WORK_OPTION_NAMES: OptionNames<WorkOptions<unknown>> = {

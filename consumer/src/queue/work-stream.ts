@@ -204,15 +204,8 @@ export class WorkStream {
     this.#changed.notify()
   }
 
-  #onResponse({
-    jobs,
-    aheadCount: prefetchedCount,
-    settledCount,
-    refusals,
-    lost,
-    taken,
-    idle,
-  }: stratalog.v1.WorkResponse): void {
+  #onResponse(response: stratalog.v1.WorkResponse): void {
+    const { jobs, aheadCount: prefetchedCount, settledCount, refusals, lost, taken, idle } = response
     if (settledCount > 0) {
       this.#results.confirm(settledCount, refusals)
       this.#flushSoon()

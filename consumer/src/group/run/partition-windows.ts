@@ -49,12 +49,7 @@ export class PartitionWindows {
   }
 
   of(state: PartitionState): PartitionWindow {
-    let window = this.#windows.get(state)
-    if (window === undefined) {
-      window = new PartitionWindow(state)
-      this.#windows.set(state, window)
-    }
-    return window
+    return this.#windows.get(state) ?? this.#windows.getOrInsert(state, new PartitionWindow(state))
   }
 
   add(window: PartitionWindow): void {

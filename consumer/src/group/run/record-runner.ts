@@ -10,7 +10,7 @@
  */
 import { isStratalogError, onAbort, withAbort } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
-import { Latch } from '../../change-signal.ts'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { RecordIterator } from '../../iterators.ts'
 import type { PartitionState } from '../../partition-state.ts'
@@ -102,9 +102,9 @@ export class RecordRunner<K, V> {
     const { signal, transactions } = this.#options
     if (transactions !== null) this.#transactionSeries = await this.#openSeries(transactions)
     // When closing the subscription gives up waiting for the handlers, this run stops waiting for them too.
-    const abandoned = new Latch()
+    const abandoned = Promise.withResolvers<void>()
     const stopListening = [
-      onAbort(endSignal, abandoned.finish),
+      whenAborted(endSignal, abandoned.resolve),
       onAbort(signal, (error) => this.#stop(error)),
       handover.onRevocation((partition) => this.#onRevocation(partition)),
     ]
@@ -114,7 +114,7 @@ export class RecordRunner<K, V> {
       track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>),
     })
     const records = new RecordIterator<K, V>(source, { signal: this.#stopping.signal })
-    await Promise.race([this.#handleAll(records), abandoned.done])
+    await Promise.race([this.#handleAll(records), abandoned.promise])
     // Advance the iterator once more, to find out whether an error ended the subscription. `#handleAll` may not have
     // seen that error, because it can still be waiting for abandoned handlers.
     await records.next().catch((error: unknown) => this.#stop(error))

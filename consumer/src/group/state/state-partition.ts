@@ -9,7 +9,7 @@ import { delay, onAbort, throwIfAborted, withAbort } from '@stratalog/client'
 import { partitionForKey, StratalogError } from '@stratalog/proto'
 import { retrying } from '@stratalog/proto/waiting'
 import type { handlerCaller } from '../../call-scope.ts'
-import { type ChangeSignal, Latch } from '../../change-signal.ts'
+import type { ChangeSignal } from '../../change-signal.ts'
 import type { ConsumerBatch } from '../../consumer-batch.ts'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import type { PartitionState } from '../../partition-state.ts'
@@ -58,7 +58,7 @@ const COUNT_CHECK_INTERVAL_MS = 5000
 
 export class StatePartition<K, V> {
   /** Completes when no handler runs any more. */
-  readonly stopped: Latch = new Latch()
+  readonly stopped: PromiseWithResolvers<void> = Promise.withResolvers()
   /** Resolves when its work is committed or dropped. Never rejects. */
   readonly done: Promise<void>
   readonly #inputs: readonly GroupPartition[]
@@ -88,7 +88,7 @@ export class StatePartition<K, V> {
     const loops = await this.#start().catch(onError)
     await Promise.all(loops?.map((loop) => loop.catch(onError)) ?? [])
     await this.#lane?.takeTurn(async () => {})
-    this.stopped.finish()
+    this.stopped.resolve()
     await this.#lane?.settled()
     for (const each of stopListening) each()
     for (const scope of this.#scopes()) memory.release(scope)
@@ -104,8 +104,9 @@ export class StatePartition<K, V> {
     const { window, source } = settings
     const { client } = session.member
     const [inputs, signal] = [this.#inputs, this.#signal]
-    const { partition } = inputs[0]!.topicPartition
-    const topics = inputs.map(({ topicPartition }) => topicPartition.topic)
+    const topicPartitions = inputs.map(({ topicPartition }) => topicPartition)
+    const { partition } = topicPartitions[0]!
+    const topics = topicPartitions.map((each) => each.topic)
     const {
       scopes,
       checkpoint: stored,
@@ -116,14 +117,8 @@ export class StatePartition<K, V> {
     })
     this.#scopes = () => scopes.values()
     const positions = inputs.map(({ tracker, state }) => tracker!.commitPosition(state!))
-    const ends = await retrying(Infinity, signal, () =>
-      latestOffsets(
-        client,
-        inputs.map(({ topicPartition }) => topicPartition),
-        signal,
-      ),
-    )
-    const starts = inputs.map(({ topicPartition }, index) => {
+    const ends = await retrying(Infinity, signal, () => latestOffsets(client, topicPartitions, signal))
+    const starts = topicPartitions.map((topicPartition, index) => {
       const start = { offset: positions[index]!.offset, endOffset: ends[index]!.highWatermark }
       return [topicPartition.topic, { ...start, topicId: topicIdText(topicPartition) }] as const
     })

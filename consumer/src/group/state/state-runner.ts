@@ -1,8 +1,9 @@
 /** Runs a subscription's records through a handler with state: starts each partition once all its inputs are assigned. */
 import { invalidOption, onAbort, withAbort } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { handlerCaller } from '../../call-scope.ts'
-import { ChangeSignal, Latch } from '../../change-signal.ts'
+import { ChangeSignal } from '../../change-signal.ts'
 import type { PartitionState } from '../../partition-state.ts'
 import { RecordExecutor } from '../run/record-executor.ts'
 import { isIntendedAbort, type RunnerContext } from '../run/record-runner.ts'
@@ -46,19 +47,19 @@ export class StateRunner<K, V> {
     const { endSignal, member } = session
     const { run } = this.#settings
     // When closing the subscription gives up waiting for the handlers, this run stops waiting for them too.
-    const abandoned = new Latch()
-    const stopListening = [onAbort(endSignal, abandoned.finish), onAbort(run.signal, (error) => this.#stop(error))]
+    const abandoned = Promise.withResolvers<void>()
+    const stopListening = [whenAborted(endSignal, abandoned.resolve), onAbort(run.signal, (error) => this.#stop(error))]
     const shared = await this.#open()
     const starting = this.#startPartitions(shared).catch((error: unknown) => {
       if (!shared.signal.aborted) this.#stop(error)
     })
     const drain = async (): Promise<void> => {
       await starting
-      await Promise.all(Array.from(this.#partitions, ({ stopped }) => stopped.done))
+      await Promise.all(Array.from(this.#partitions, ({ stopped }) => stopped.promise))
       await shared.series.end(member.client.options.requestTimeoutMs)
       await Promise.all(Array.from(this.#partitions, ({ done }) => done))
     }
-    await Promise.race([drain(), abandoned.done])
+    await Promise.race([drain(), abandoned.promise])
     this.#stopping.abort()
     shared.executor.close()
     for (const stop of stopListening) stop()
