@@ -3,7 +3,7 @@ import type { Acl } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, lossPreview, type Preview } from './action.tsx'
+import { Action, Field, lossPreview, openConfirmation, type Preview } from './action.tsx'
 
 /** @param user the user whose password to change; null to add a user. */
 export function openSetPassword(user: string | null): void {
@@ -28,28 +28,22 @@ function SetPassword({ existingUser }: { readonly existingUser: string | null })
       submitLabel={existingUser === null ? 'Add user' : 'Change password'}
       onSubmit={() => callApi('setPassword', parameters, { password })}
     >
-      <div class="form">
-        {existingUser === null && <Field label="Name" value={nameText} onInput={setName} />}
-        <Field label="Password" type="password" value={password} onInput={setPassword} />
-      </div>
+      {existingUser === null && <Field label="Name" value={nameText} onInput={setName} />}
+      <Field label="Password" type="password" value={password} onInput={setPassword} />
     </Action>
   )
 }
 
 export function openRemoveUser(user: string): void {
-  const preview = async (): Promise<Preview> => {
-    await callApi('removeUser', { user, dryRun: true })
-    return { text: 'The user can no longer log in with a password. ACLs stay.', tone: 'bad', confirm: user }
-  }
-  openDialog(`Remove user ${user}`, () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['user', 'remove', [user]]}
-      submitLabel="Remove user"
-      onSubmit={() => callApi('removeUser', { user })}
-    />
-  ))
+  openConfirmation(`Remove user ${user}`, {
+    async preview() {
+      await callApi('removeUser', { user, dryRun: true })
+      return { text: 'The user can no longer log in with a password. ACLs stay.', tone: 'bad', confirm: user }
+    },
+    cliArgs: ['user', 'remove', [user]],
+    submitLabel: 'Remove user',
+    onSubmit: () => callApi('removeUser', { user }),
+  })
 }
 
 const ROLES = {
@@ -120,19 +114,17 @@ function AddAcl() {
       submitLabel={permission === 'allow' ? 'Allow' : 'Deny'}
       onSubmit={() => callApi('createAcls', {}, { acls })}
     >
-      <div class="form">
-        <Field label="User" value={userText} onInput={setUser} hint="User name; * matches all users." />
-        <Field
-          label="Permission"
-          value={permission}
-          onInput={(value) => setPermission(value as Acl['permission'])}
-          options={['allow', 'deny']}
-        />
-        <Field label="To" value={role} onInput={(value) => setRole(value as Role)} options={Object.keys(ROLES)} />
-        {type !== 'cluster' && (
-          <Field label="Name" value={nameText} onInput={setName} hint="A trailing * matches by prefix." />
-        )}
-      </div>
+      <Field label="User" value={userText} onInput={setUser} hint="User name; * matches all users." />
+      <Field
+        label="Permission"
+        value={permission}
+        onInput={(value) => setPermission(value as Acl['permission'])}
+        options={['allow', 'deny']}
+      />
+      <Field label="To" value={role} onInput={(value) => setRole(value as Role)} options={Object.keys(ROLES)} />
+      {type !== 'cluster' && (
+        <Field label="Name" value={nameText} onInput={setName} hint="A trailing * matches by prefix." />
+      )}
     </Action>
   )
 }
@@ -153,25 +145,22 @@ export function openRemoveAcl(acl: Acl): void {
     resourceType === 'cluster'
       ? ['--cluster']
       : [`--${resourceType}`, resourceName, pattern === 'prefixed' && '--prefix']
-  openDialog('Remove an ACL', () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={[
-        'acl',
-        'remove',
-        '--user',
-        user,
-        '--permission',
-        permission,
-        '--operation',
-        operation,
-        '--host',
-        host,
-        ...target,
-      ]}
-      submitLabel="Remove"
-      onSubmit={() => callApi('deleteAcls', {}, { acls: [acl] })}
-    />
-  ))
+  openConfirmation('Remove an ACL', {
+    preview,
+    cliArgs: [
+      'acl',
+      'remove',
+      '--user',
+      user,
+      '--permission',
+      permission,
+      '--operation',
+      operation,
+      '--host',
+      host,
+      ...target,
+    ],
+    submitLabel: 'Remove',
+    onSubmit: () => callApi('deleteAcls', {}, { acls: [acl] }),
+  })
 }

@@ -3,14 +3,14 @@
  * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
  * confirmed.
  */
-
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import type { CommandWords } from '../format/command-line.ts'
-import { closeDialog, FormButtons, isSubmitting } from '../frame/dialog.tsx'
+import { closeDialog, FormButtons, isSubmitting, openDialog } from '../frame/dialog.tsx'
 import { StatusMessage, type Tone } from '../parts/basics.tsx'
+import { Select, TextInput } from '../parts/controls.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { type ChangeError, ChangeFailure, toChangeError } from './change-failure.tsx'
@@ -51,7 +51,14 @@ export interface ActionProps {
   readonly submitLabel: string
   /** Applies the change when the form is submitted. */
   readonly onSubmit: () => Promise<unknown>
+  /** The `Field`s of the form. */
   readonly children?: ComponentChildren
+  /** Checkboxes or radio buttons, which follow the fields. */
+  readonly options?: ComponentChildren
+}
+
+interface Confirmation extends Pick<ActionProps, 'cliArgs' | 'submitLabel' | 'onSubmit'> {
+  readonly preview: Preview | ActionProps['preview']
 }
 
 const DEBOUNCE_MS = 250
@@ -59,7 +66,7 @@ const DEBOUNCE_MS = 250
 const PREVIEW_RETRY_MS = 3000
 
 export function Action(props: ActionProps) {
-  const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children } = props
+  const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children, options } = props
   const [{ key: previewedKey, outcome }, setPreview] = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ChangeError | null>(null)
@@ -88,7 +95,8 @@ export function Action(props: ActionProps) {
   }
   return (
     <form onSubmit={submit}>
-      {children}
+      {children && <div class="form">{children}</div>}
+      {options}
       <div role="status">
         {outcome instanceof ApiResponseError && <ErrorMessage error={outcome.error} />}
         {currentPreview !== null && <StatusMessage tone={currentPreview.tone}>{currentPreview.text}</StatusMessage>}
@@ -100,14 +108,7 @@ export function Action(props: ActionProps) {
           <label for="confirm">
             Type <code>{confirm}</code> to confirm
           </label>
-          <input
-            id="confirm"
-            type="text"
-            spellcheck={false}
-            autocomplete="off"
-            value={typedConfirmation}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
+          <TextInput id="confirm" value={typedConfirmation} onInput={setTyped} />
         </p>
       )}
       {failure !== null && <ChangeFailure error={failure} />}
@@ -118,6 +119,12 @@ export function Action(props: ActionProps) {
       />
     </form>
   )
+}
+
+/** Opens a confirmation dialog that has no form fields. */
+export function openConfirmation(title: string, { preview, ...props }: Confirmation): void {
+  const load = typeof preview === 'function' ? preview : async () => preview
+  openDialog(title, () => <Action previewKey="" preview={load} {...props} />)
 }
 
 interface PreviewResult {
@@ -170,7 +177,7 @@ export function Field({
   /** The height of a multiline input. */
   readonly rows?: number
   /** The options of a select input. */
-  readonly options?: readonly string[]
+  readonly options?: readonly string[] | undefined
 }) {
   const id = `field-${label.toLowerCase().replace(/\W+/g, '-')}`
   return (
@@ -185,23 +192,15 @@ export function Field({
           onInput={(event) => onInput(event.currentTarget.value)}
         />
       ) : options === undefined ? (
-        <input
+        <TextInput
           id={id}
-          // Preact's types do not accept a union of input types.
-          type={type as 'text'}
+          type={type}
           value={value}
-          spellcheck={false}
           autocomplete={type === 'password' ? 'new-password' : 'off'}
-          onInput={(event) => onInput(event.currentTarget.value)}
+          onInput={onInput}
         />
       ) : (
-        <select id={id} value={value} onChange={(event) => onInput(event.currentTarget.value)}>
-          {options.map((each) => (
-            <option key={each} value={each}>
-              {each}
-            </option>
-          ))}
-        </select>
+        <Select id={id} choices={options} value={value} onChoose={onInput} />
       )}
       {hint && <span class="dim">{hint}</span>}
     </>

@@ -2,23 +2,24 @@
 import type { BalancePlan } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'
-import { openDialog } from '../frame/dialog.tsx'
-import { Table } from '../parts/table.tsx'
-import { Action, type Preview } from './action.tsx'
+import { column, Table, type TableColumn } from '../parts/table.tsx'
+import { openConfirmation, type Preview } from './action.tsx'
 
 const SHOWN_STEPS_MAX = 6
-const COLUMNS = [{ name: 'Partition' }, { name: 'From brokers' }, { name: 'To' }, { name: 'Copies', kind: 'num' }]
+const COLUMNS: readonly TableColumn<BalancePlan['steps'][number]>[] = [
+  column('Partition', '', ({ topic, partition }) => `${topic}-${partition}`),
+  column('From brokers', '', ({ from }) => from.join(', ')),
+  column('To', '', ({ to }) => to.join(', ')),
+  column('Copies', 'num', ({ bytes }) => bytesText(bytes)),
+]
 
 export function openBalanceDialog(): void {
-  openDialog('Balance the cluster', () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['cluster', 'balance', '--now']}
-      submitLabel="Balance"
-      onSubmit={() => callApi('startBalancing', {})}
-    />
-  ))
+  openConfirmation('Balance the cluster', {
+    preview,
+    cliArgs: ['cluster', 'balance', '--now'],
+    submitLabel: 'Balance',
+    onSubmit: () => callApi('startBalancing', {}),
+  })
 }
 
 async function preview(): Promise<Preview> {
@@ -32,18 +33,7 @@ async function preview(): Promise<Preview> {
 function Steps({ plan: { steps, stepCount } }: { readonly plan: BalancePlan }) {
   return (
     <>
-      <Table label="Moves" columns={COLUMNS}>
-        {steps.slice(0, SHOWN_STEPS_MAX).map(({ topic, partition, from, to, bytes }) => (
-          <tr key={`${topic} ${partition}`}>
-            <td>
-              {topic}-{partition}
-            </td>
-            <td>{from.join(', ')}</td>
-            <td>{to.join(', ')}</td>
-            <td class="num">{bytesText(bytes)}</td>
-          </tr>
-        ))}
-      </Table>
+      <Table label="Moves" columns={COLUMNS} items={steps.slice(0, SHOWN_STEPS_MAX)} />
       {stepCount > SHOWN_STEPS_MAX && <p class="dim">and {counted(stepCount - SHOWN_STEPS_MAX, 'more', 'more')}</p>}
     </>
   )

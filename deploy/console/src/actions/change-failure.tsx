@@ -3,6 +3,7 @@ import { ApiResponseError, UnreachableError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import { closeDialog, openDialog } from '../frame/dialog.tsx'
 import { StatusMessage } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 
 /** The broker has responded, but has done less than was asked. The message says what happened. */
@@ -43,9 +44,7 @@ export async function applyAtOnce(title: string, change: Promise<unknown>): Prom
     <>
       <ChangeFailure error={error} />
       <div class="actions">
-        <button type="button" onClick={closeDialog}>
-          Close
-        </button>
+        <Button text="Close" onClick={closeDialog} />
       </div>
     </>
   ))

@@ -2,7 +2,6 @@
  * The dialogs that change the rate limit and the bindings of a queue's consumer group. A binding is a filter on keys
  * and headers that selects the jobs which the group receives.
  */
-
 import { parseDuration } from '@stratalog/proto/duration'
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
@@ -10,8 +9,8 @@ import { callApi } from '../api/client.ts'
 import { counted } from '../format/numbers.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, invalidInputPreview, lossPreview, type Preview } from './action.tsx'
-import { openConfirmation, type QueueTarget, queueCliArgs } from './queue-actions.tsx'
+import { Action, Field, invalidInputPreview, lossPreview, openConfirmation, type Preview } from './action.tsx'
+import { type QueueTarget, queueCliArgs } from './queue-actions.tsx'
 
 const PERIOD_MS_MAX = 86_400_000
 const PERIOD_UNITS = [
@@ -59,10 +58,8 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
       submitLabel="Set rate limit"
       onSubmit={() => callApi('alterQueue', { queue, group }, { rateLimit })}
     >
-      <div class="form">
-        <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
-        <Field label="Period" value={period} onInput={setPeriod} hint="Such as 1s, 5m or 1h." />
-      </div>
+      <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
+      <Field label="Period" value={period} onInput={setPeriod} hint="Such as 1s, 5m or 1h." />
     </Action>
   )
 }
@@ -99,15 +96,13 @@ function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readon
       submitLabel="Add binding"
       onSubmit={() => changeBindings(target, (bindings) => [...withoutBinding(bindings, binding), binding])}
     >
-      <div class="form">
-        <Field
-          label="Key pattern"
-          value={key}
-          onInput={setKey}
-          hint="orders.eu.* or orders.#: * is one word, # any number."
-        />
-        <Field label="Headers" value={headerText} onInput={setHeaderText} hint="Such as region=eu, tier=gold." />
-      </div>
+      <Field
+        label="Key pattern"
+        value={key}
+        onInput={setKey}
+        hint="orders.eu.* or orders.#: * is one word, # any number."
+      />
+      <Field label="Headers" value={headerText} onInput={setHeaderText} hint="Such as region=eu, tier=gold." />
     </Action>
   )
 }
@@ -118,7 +113,8 @@ export function openRemoveBinding(target: QueueTarget, binding: Binding, count: 
     count === 1
       ? { text: 'This is the last binding: without it the group receives all jobs.' }
       : narrowingPreview('match only this binding', target)
-  openConfirmation(`Remove a binding of ${target.group}`, preview, {
+  openConfirmation(`Remove a binding of ${target.group}`, {
+    preview,
     cliArgs: queueCliArgs('unbind', target, ...bindingCliArgs(binding)),
     submitLabel: 'Remove binding',
     onSubmit: () => changeBindings(target, (bindings) => withoutBinding(bindings, binding)),

@@ -6,7 +6,7 @@ import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Time } from '../parts/basics.tsx'
-import { Action, Checkbox, Field, type Preview } from './action.tsx'
+import { Action, Checkbox, Field, openConfirmation, type Preview } from './action.tsx'
 
 export function openDeleteTopic(topic: Topic): void {
   openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)
@@ -56,9 +56,8 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
         await callApi('deleteTopic', parameters)
         navigate(pageUrl(['topics']))
       }}
-    >
-      <Checkbox label="Delete permanently" isChecked={permanent} onChange={setPermanent} />
-    </Action>
+      options={<Checkbox label="Delete permanently" isChecked={permanent} onChange={setPermanent} />}
+    />
   )
 }
 
@@ -93,25 +92,19 @@ function UndeleteTopic({ topic: { name, topicId, lostBrokerIds } }: { readonly t
         navigate(topicPageUrl(newName))
       }}
     >
-      <div class="form">
-        <Field label="Name" value={newName} onInput={setNewName} />
-      </div>
+      <Field label="Name" value={newName} onInput={setNewName} />
     </Action>
   )
 }
 
 export function openPurgeTopic({ name, topicId }: DeletedTopic): void {
-  const preview = async (): Promise<Preview> => {
-    await callApi('purgeTopic', { topic: name, topicId, dryRun: true })
-    return { text: 'Removes the files of the deleted topic. This cannot be undone.', tone: 'bad', confirm: name }
-  }
-  openDialog(`Purge ${name}`, () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['topic', 'purge', [name], '--id', topicId]}
-      submitLabel="Purge"
-      onSubmit={() => callApi('purgeTopic', { topic: name, topicId })}
-    />
-  ))
+  openConfirmation(`Purge ${name}`, {
+    async preview() {
+      await callApi('purgeTopic', { topic: name, topicId, dryRun: true })
+      return { text: 'Removes the files of the deleted topic. This cannot be undone.', tone: 'bad', confirm: name }
+    },
+    cliArgs: ['topic', 'purge', [name], '--id', topicId],
+    submitLabel: 'Purge',
+    onSubmit: () => callApi('purgeTopic', { topic: name, topicId }),
+  })
 }

@@ -8,20 +8,23 @@ import { dateTime, parseTime } from '../format/times.ts'
 import { closeDialog, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
 import { navigate, pageUrl } from '../frame/router.ts'
+import { ShortInput } from '../parts/controls.tsx'
 import { toSentence } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
-import { Action, Field, invalidInputPreview, lossPreview, type Preview } from './action.tsx'
+import { column, Table, type TableColumn } from '../parts/table.tsx'
+import { Action, Field, invalidInputPreview, lossPreview, openConfirmation, type Preview } from './action.tsx'
 import { IncompleteChange } from './change-failure.tsx'
 
 type ResetMode = 'time' | 'earliest' | 'latest' | 'group'
 
 const SHOWN_CHANGES_MAX = 6
-const COLUMNS = [
-  { name: 'Topic', kind: 'p2' },
-  { name: 'Partition', kind: 'num' },
-  { name: 'Now', kind: 'num' },
-  { name: 'Then', kind: 'num' },
-  { name: 'Difference', kind: 'num' },
+const COLUMNS: readonly TableColumn<OffsetChange>[] = [
+  column('Topic', 'p2', ({ topic }) => topic),
+  column('Partition', 'num', ({ partition }) => partition),
+  column('Now', 'num', ({ fromOffset }) => integerOrUnknown(fromOffset)),
+  column('Then', 'num', ({ toOffset }) => integerOrUnknown(toOffset)),
+  column('Difference', 'num', ({ fromOffset, toOffset }) =>
+    fromOffset === null || toOffset === null ? UNKNOWN : signed(toOffset - fromOffset),
+  ),
 ]
 
 export function openResetOffsets(group: string): void {
@@ -72,11 +75,9 @@ function Skip({ group, proposed }: { readonly group: string; readonly proposed: 
       submitLabel="Skip"
       onSubmit={() => resetOffsets(group, request)}
     >
-      <div class="form">
-        {proposed === null && <Field label="Topic" value={topic} onInput={setTopic} />}
-        {proposed === null && <Field label="Partition" type="number" value={partitionText} onInput={setPartition} />}
-        <Field label="Offset" value={text} onInput={setText} hint="Of the record that the group cannot handle." />
-      </div>
+      {proposed === null && <Field label="Topic" value={topic} onInput={setTopic} />}
+      {proposed === null && <Field label="Partition" type="number" value={partitionText} onInput={setPartition} />}
+      <Field label="Offset" value={text} onInput={setText} hint="Of the record that the group cannot handle." />
     </Action>
   )
 }
@@ -117,9 +118,8 @@ function ResetOffsets({ group }: { readonly group: string }) {
       cliArgs={['group', 'seek', [group], '--to', request.to]}
       submitLabel="Reset offsets"
       onSubmit={() => resetOffsets(group, request)}
-    >
-      <PositionForm position={position} onChange={setPosition} atMs={atMs} />
-    </Action>
+      options={<PositionForm position={position} onChange={setPosition} atMs={atMs} />}
+    />
   )
 }
 
@@ -159,12 +159,10 @@ function PositionForm({
       <legend class="sr">New position</legend>
       <div class="option">
         {radioOption('time', 'To a point in time:')}
-        <input
-          type="text"
-          class="short"
+        <ShortInput
           aria-label="Time, or how long ago"
           value={time}
-          onInput={(event) => onChange({ ...position, mode: 'time', time: event.currentTarget.value })}
+          onInput={(time) => onChange({ ...position, mode: 'time', time })}
         />
         {mode === 'time' && atMs !== null && (
           <span class="dim num">
@@ -176,12 +174,10 @@ function PositionForm({
       {radioOption('latest', 'To the end of the log')}
       <div class="option">
         {radioOption('group', 'To the offsets of another group:')}
-        <input
-          type="text"
-          class="short"
+        <ShortInput
           aria-label="Other group"
           value={otherGroup}
-          onInput={(event) => onChange({ ...position, mode: 'group', otherGroup: event.currentTarget.value })}
+          onInput={(otherGroup) => onChange({ ...position, mode: 'group', otherGroup })}
         />
       </div>
     </fieldset>
@@ -216,17 +212,7 @@ function previewOf(offsets: readonly OffsetChange[], group: string): Preview {
 function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] }) {
   return (
     <>
-      <Table label="Offsets before and after" columns={COLUMNS}>
-        {offsets.slice(0, SHOWN_CHANGES_MAX).map(({ topic, partition, fromOffset, toOffset }) => (
-          <tr key={`${topic} ${partition}`}>
-            <td class="p2">{topic}</td>
-            <td class="num">{partition}</td>
-            <td class="num">{integerOrUnknown(fromOffset)}</td>
-            <td class="num">{integerOrUnknown(toOffset)}</td>
-            <td class="num">{fromOffset === null || toOffset === null ? UNKNOWN : signed(toOffset - fromOffset)}</td>
-          </tr>
-        ))}
-      </Table>
+      <Table label="Offsets before and after" columns={COLUMNS} items={offsets.slice(0, SHOWN_CHANGES_MAX)} />
       {offsets.length > SHOWN_CHANGES_MAX && (
         <p class="dim">and {counted(offsets.length - SHOWN_CHANGES_MAX, 'more partition', 'more partitions')}</p>
       )}
@@ -236,25 +222,18 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
 
 export function openDeleteGroup({ group, members, queues }: GroupDetails): void {
   const loss = queues.length > 0 ? 'which jobs the group has finished, and its controls' : 'the committed offsets'
-  const preview = async (): Promise<Preview> =>
+  const preview =
     members.length > 0
-      ? {
-          text: `The group has ${counted(members.length, 'member')}. Stop them first.`,
-          tone: 'warn',
-          isSubmitDisabled: true,
-        }
-      : { text: `Deletes ${loss}. This cannot be undone.`, tone: 'bad', confirm: group }
-  openDialog(`Delete group ${group}`, () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['group', 'delete', [group]]}
-      submitLabel="Delete group"
-      onSubmit={async () => {
-        await callApi('deleteGroup', { group })
-        closeDialog()
-        navigate(pageUrl(['groups']))
-      }}
-    />
-  ))
+      ? invalidInputPreview(`The group has ${counted(members.length, 'member')}. Stop them first.`)
+      : lossPreview(`Deletes ${loss}. This cannot be undone.`, group)
+  openConfirmation(`Delete group ${group}`, {
+    preview,
+    cliArgs: ['group', 'delete', [group]],
+    submitLabel: 'Delete group',
+    onSubmit: async () => {
+      await callApi('deleteGroup', { group })
+      closeDialog()
+      navigate(pageUrl(['groups']))
+    },
+  })
 }

@@ -1,5 +1,4 @@
 /** The dialogs that change a key, on the condition that it is still as it was shown when they were opened. */
-
 import type { AppendKeyParameters } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
@@ -9,7 +8,7 @@ import { useEncodedParts } from '../api/registry.ts'
 import type { CommandWords } from '../format/command-line.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { withLineEndsOf } from '../records/new-record.ts'
-import { Action, Field, type Preview, unknownSubjectsPreview } from './action.tsx'
+import { Action, Field, openConfirmation, type Preview, unknownSubjectsPreview } from './action.tsx'
 
 type ValueSchema = Pick<AppendKeyParameters, 'valueSubject' | 'valueMessage'>
 
@@ -23,15 +22,12 @@ export function openUpdateKey(target: KeyTarget, current: TaggedRecord | null): 
 
 export function openDeleteKey(target: KeyTarget, current: TaggedRecord): void {
   const text = `Appends a tombstone ${conditionText(current)}. Compaction, if enabled, then deletes its history.`
-  openDialog('Delete the key', () => (
-    <Action
-      previewKey=""
-      preview={async () => ({ text, tone: 'warn' })}
-      cliArgs={cliArgs('delete', target, current)}
-      submitLabel="Delete"
-      onSubmit={() => append(target, current, '{"value":null}')}
-    />
-  ))
+  openConfirmation('Delete the key', {
+    preview: { text, tone: 'warn' },
+    cliArgs: cliArgs('delete', target, current),
+    submitLabel: 'Delete',
+    onSubmit: () => append(target, current, '{"value":null}'),
+  })
 }
 
 function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly current: TaggedRecord | null }) {
@@ -62,16 +58,14 @@ function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly c
       submitLabel="Save"
       onSubmit={() => append(target, current, record!, schema)}
     >
-      <div class="form">
-        <Field label="Value" type="multiline" rows={8} value={typed} onInput={setValue} />
-        <Field
-          label="Format"
-          value={format}
-          onInput={(text) => setFormat(text as Format)}
-          options={FORMATS}
-          hint={format === 'schema' && `JSON, encoded with the latest version of ${valueSubject}.`}
-        />
-      </div>
+      <Field label="Value" type="multiline" rows={8} value={typed} onInput={setValue} />
+      <Field
+        label="Format"
+        value={format}
+        onInput={(text) => setFormat(text as Format)}
+        options={FORMATS}
+        hint={format === 'schema' && `JSON, encoded with the latest version of ${valueSubject}.`}
+      />
     </Action>
   )
 }

@@ -1,5 +1,4 @@
 /** Dialogs that move partitions and their leadership, and delete their oldest records. */
-
 import type { PartitionDetails } from '@stratalog/proto/http-api'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
@@ -9,7 +8,7 @@ import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, invalidInputPreview, type Preview } from './action.tsx'
 import { replicasPreview } from './topic-actions.tsx'
 
-interface PartitionProps {
+export interface PartitionProps {
   readonly topic: string
   readonly details: PartitionDetails
 }
@@ -40,15 +39,13 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
       submitLabel="Transfer"
       onSubmit={() => callApi('transferLeadership', { topic, partition }, { brokerId })}
     >
-      <div class="form">
-        <Field
-          label="To broker"
-          value={chosen}
-          onInput={setChosen}
-          options={followers.map((each) => String(each.brokerId))}
-          hint={`Now broker ${leaderId ?? 'none'}.`}
-        />
-      </div>
+      <Field
+        label="To broker"
+        value={chosen}
+        onInput={setChosen}
+        options={followers.map((each) => String(each.brokerId))}
+        hint={`Now broker ${leaderId ?? 'none'}.`}
+      />
     </Action>
   )
 }
@@ -85,9 +82,7 @@ function Move({ topic, details: { partition, replicas, logBytes, tiers } }: Part
       submitLabel="Move replicas"
       onSubmit={() => callApi('movePartition', { topic, partition }, { replicas: ids })}
     >
-      <div class="form">
-        <Field label="To brokers" value={brokerIdsText} onInput={setTyped} hint="The preferred leader comes first." />
-      </div>
+      <Field label="To brokers" value={brokerIdsText} onInput={setTyped} hint="The preferred leader comes first." />
     </Action>
   )
 }
@@ -126,14 +121,12 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset,
       submitLabel="Delete records"
       onSubmit={() => callApi('deleteRecords', { ...parameters, topicId: identity.current! })}
     >
-      <div class="form">
-        <Field
-          label="All before offset"
-          value={before}
-          onInput={setBefore}
-          hint={`The log has offsets ${integerOrUnknown(logStartOffset)} to ${integerOrUnknown(endOffset && endOffset - 1)}. For all of them: end`}
-        />
-      </div>
+      <Field
+        label="All before offset"
+        value={before}
+        onInput={setBefore}
+        hint={`The log has offsets ${integerOrUnknown(logStartOffset)} to ${integerOrUnknown(endOffset && endOffset - 1)}. For all of them: end`}
+      />
     </Action>
   )
 }

@@ -5,7 +5,7 @@ import { callApi } from '../api/client.ts'
 import { entityOptions, parseQuotaValue, quotaOwner, quotaUnit, quotaValue } from '../format/quotas.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Field, openConfirmation, type Preview } from './action.tsx'
 
 const CLIENT_KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate']
 const ADDRESS_KEYS = ['connection_creation_rate']
@@ -51,29 +51,27 @@ function SetQuota({ existing }: { readonly existing: Quota | null }) {
       submitLabel="Set quota"
       onSubmit={() => callApi('changeQuotas', {}, { quotas: [quota] })}
     >
-      <div class="form">
-        {existing === null && (
-          <>
+      {existing === null && (
+        <>
+          <Field
+            label="Applies to"
+            value={kind}
+            onInput={(next) => setKind(next as EntityKind)}
+            options={Object.keys(ENTITY_FIELDS)}
+          />
+          {fields.map((field) => (
             <Field
-              label="Applies to"
-              value={kind}
-              onInput={(next) => setKind(next as EntityKind)}
-              options={Object.keys(ENTITY_FIELDS)}
+              key={field}
+              label={FIELD_LABELS[field]}
+              value={names[field]}
+              onInput={(name) => setNames({ ...names, [field]: name })}
+              hint="Empty: the default for those without their own quota."
             />
-            {fields.map((field) => (
-              <Field
-                key={field}
-                label={FIELD_LABELS[field]}
-                value={names[field]}
-                onInput={(name) => setNames({ ...names, [field]: name })}
-                hint="Empty: the default for those without their own quota."
-              />
-            ))}
-            <Field label="Limit" value={key} onInput={setChosenKey} options={keys} />
-          </>
-        )}
-        <Field label="Per second" value={valueText} onInput={setValueText} />
-      </div>
+          ))}
+          <Field label="Limit" value={key} onInput={setChosenKey} options={keys} />
+        </>
+      )}
+      <Field label="Per second" value={valueText} onInput={setValueText} />
     </Action>
   )
 }
@@ -84,17 +82,13 @@ function editableValue({ key, value }: Quota): string {
 
 export function openRemoveQuota(quota: Quota): void {
   const request = { quotas: [{ ...quota, value: null }] }
-  const preview = async (): Promise<Preview> => {
-    await callApi('changeQuotas', { dryRun: true }, request)
-    return { text: `For ${quotaOwner(quota)}, the next less specific quota then applies, if there is one.` }
-  }
-  openDialog(`Remove ${quota.key}`, () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['quota', 'remove', ...entityOptions(quota), '--key', quota.key]}
-      submitLabel="Remove"
-      onSubmit={() => callApi('changeQuotas', {}, request)}
-    />
-  ))
+  openConfirmation(`Remove ${quota.key}`, {
+    async preview() {
+      await callApi('changeQuotas', { dryRun: true }, request)
+      return { text: `For ${quotaOwner(quota)}, the next less specific quota then applies, if there is one.` }
+    },
+    cliArgs: ['quota', 'remove', ...entityOptions(quota), '--key', quota.key],
+    submitLabel: 'Remove',
+    onSubmit: () => callApi('changeQuotas', {}, request),
+  })
 }

@@ -57,20 +57,20 @@ export function ProduceRecord({ topic }: { readonly topic: Topic }) {
       cliInput={line instanceof Error ? 'RECORD' : line}
       submitLabel="Produce"
       onSubmit={produce}
+      options={[
+        checkboxes,
+        <Checkbox label="Tombstone (null value)" isChecked={isTombstone} onChange={setIsTombstone} />,
+      ]}
     >
-      <div class="form">
-        <Field label="Key" value={key} onInput={setKey} hint="Empty: no key." />
-        {!isTombstone && <Field label="Value" type="multiline" value={value} onInput={setValue} />}
-        <Field label="Headers" type="multiline" value={headers} onInput={setHeaders} hint="One NAME=VALUE per line." />
-        <Field
-          label="Partition"
-          value={partition}
-          onInput={setPartition}
-          options={[AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))]}
-        />
-      </div>
-      {checkboxes}
-      <Checkbox label="Tombstone (null value)" isChecked={isTombstone} onChange={setIsTombstone} />
+      <Field label="Key" value={key} onInput={setKey} hint="Empty: no key." />
+      {!isTombstone && <Field label="Value" type="multiline" value={value} onInput={setValue} />}
+      <Field label="Headers" type="multiline" value={headers} onInput={setHeaders} hint="One NAME=VALUE per line." />
+      <Field
+        label="Partition"
+        value={partition}
+        onInput={setPartition}
+        options={[AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))]}
+      />
     </Action>
   )
 }

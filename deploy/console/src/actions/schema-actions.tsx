@@ -1,5 +1,4 @@
 /** The dialogs that register and delete schemas, and that change a compatibility level. */
-
 import { indentedJson } from '@stratalog/proto/json-text'
 import { useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
@@ -7,7 +6,7 @@ import { callRegistry, configPath, type Schema, type SchemaReference, subjectPat
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl } from '../frame/router.ts'
 import { Warnings } from '../parts/basics.tsx'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Field, openConfirmation, type Preview } from './action.tsx'
 
 const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON']
 const DEFAULT_LEVEL = 'registry default'
@@ -63,18 +62,16 @@ function RegisterSchema({ initialSubject, base }: { readonly initialSubject: str
       submitLabel="Register"
       onSubmit={register}
     >
-      <div class="form">
-        <Field label="Subject" value={subjectText} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
-        <Field label="Type" value={schemaType} onInput={setSchemaType} options={SCHEMA_TYPES} />
-        <Field label="Schema" type="multiline" rows={12} value={schema} onInput={setSchema} />
-        <Field
-          label="References"
-          type="multiline"
-          value={referenceLines}
-          onInput={setReferenceLines}
-          hint="One NAME=SUBJECT:VERSION per line."
-        />
-      </div>
+      <Field label="Subject" value={subjectText} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
+      <Field label="Type" value={schemaType} onInput={setSchemaType} options={SCHEMA_TYPES} />
+      <Field label="Schema" type="multiline" rows={12} value={schema} onInput={setSchema} />
+      <Field
+        label="References"
+        type="multiline"
+        value={referenceLines}
+        onInput={setReferenceLines}
+        hint="One NAME=SUBJECT:VERSION per line."
+      />
     </Action>
   )
 }
@@ -124,14 +121,12 @@ function SetCompatibility({
       submitLabel="Change"
       onSubmit={apply}
     >
-      <div class="form">
-        <Field
-          label="Level"
-          value={level}
-          onInput={setLevel}
-          options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
-        />
-      </div>
+      <Field
+        label="Level"
+        value={level}
+        onInput={setLevel}
+        options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
+      />
     </Action>
   )
 }
@@ -158,19 +153,16 @@ export function openDeleteSchema(subject: string, version: number | null, isPerm
     await callRegistry('DELETE', `${path}?permanent=${isPermanent}`)
     if (isPermanent || version === null) navigate(pageUrl(['registry']))
   }
-  openDialog(`Delete ${version === null ? '' : `version ${version} of `}${subject}`, () => (
-    <Action
-      previewKey={path}
-      preview={async () => preview}
-      cliArgs={[
-        'schema',
-        'delete',
-        subject,
-        ...(version === null ? [] : ['--version', version]),
-        isPermanent && '--permanent',
-      ]}
-      submitLabel="Delete"
-      onSubmit={remove}
-    />
-  ))
+  openConfirmation(`Delete ${version === null ? '' : `version ${version} of `}${subject}`, {
+    preview,
+    cliArgs: [
+      'schema',
+      'delete',
+      subject,
+      ...(version === null ? [] : ['--version', version]),
+      isPermanent && '--permanent',
+    ],
+    submitLabel: 'Delete',
+    onSubmit: remove,
+  })
 }

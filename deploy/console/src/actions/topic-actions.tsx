@@ -47,22 +47,20 @@ function CreateTopic() {
         navigate(topicPageUrl(name))
       }}
     >
-      <div class="form">
-        <Field label="Name" value={name} onInput={setName} />
-        <Field
-          label="Partitions"
-          type="number"
-          value={partitions}
-          onInput={setPartitions}
-          hint="The maximum number of consumers in a group that can share the work. Can be raised later, not lowered."
-        />
-        <Field
-          label="Retention"
-          value={retention}
-          onInput={setRetention}
-          hint="Such as 7 d or 12 h. Empty: the broker default."
-        />
-      </div>
+      <Field label="Name" value={name} onInput={setName} />
+      <Field
+        label="Partitions"
+        type="number"
+        value={partitions}
+        onInput={setPartitions}
+        hint="The maximum number of consumers in a group that can share the work. Can be raised later, not lowered."
+      />
+      <Field
+        label="Retention"
+        value={retention}
+        onInput={setRetention}
+        hint="Such as 7 d or 12 h. Empty: the broker default."
+      />
     </Action>
   )
 }
@@ -90,9 +88,7 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
       submitLabel="Add partitions"
       onSubmit={() => callApi('addPartitions', { topic: name }, request)}
     >
-      <div class="form">
-        <Field label="Partitions" type="number" value={total} onInput={setTotal} hint={`Now ${partitionCount}.`} />
-      </div>
+      <Field label="Partitions" type="number" value={total} onInput={setTotal} hint={`Now ${partitionCount}.`} />
     </Action>
   )
 }
@@ -140,6 +136,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
       text: `Changes from ${displayValue(current)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
     }
   }
+  const unsetLabel = `Back to ${displayValue(inherited)}, the broker default`
   const list = type === 'boolean' ? ['true', 'false'] : choices
   return (
     <Action
@@ -153,23 +150,15 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
       ]}
       submitLabel="Change setting"
       onSubmit={() => callApi('changeTopicSettings', { topic }, request)}
+      options={source === 'topic' && <Checkbox label={unsetLabel} isChecked={isUnset} onChange={setIsUnset} />}
     >
-      <div class="form">
-        <Field
-          label="Value"
-          value={inputText}
-          onInput={setInputText}
-          hint={`${text} Allowed: ${allowed}.`}
-          {...(list.length === 0 ? {} : { options: list })}
-        />
-      </div>
-      {source === 'topic' && (
-        <Checkbox
-          label={`Back to ${displayValue(inherited)}, the broker default`}
-          isChecked={isUnset}
-          onChange={setIsUnset}
-        />
-      )}
+      <Field
+        label="Value"
+        value={inputText}
+        onInput={setInputText}
+        hint={`${text} Allowed: ${allowed}.`}
+        options={list.length === 0 ? undefined : list}
+      />
     </Action>
   )
 }
@@ -209,9 +198,7 @@ function ChangeReplicationFactor({ topic }: { readonly topic: Topic }) {
       submitLabel="Change replication factor"
       onSubmit={() => callApi('changeReplicationFactor', { topic: name }, request)}
     >
-      <div class="form">
-        <Field label="Replicas" type="number" value={factor} onInput={setFactor} hint={`Now ${replicasText(topic)}.`} />
-      </div>
+      <Field label="Replicas" type="number" value={factor} onInput={setFactor} hint={`Now ${replicasText(topic)}.`} />
     </Action>
   )
 }

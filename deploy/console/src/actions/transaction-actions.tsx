@@ -1,8 +1,7 @@
 /** The dialog that aborts a transaction. */
 import type { Transaction } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
-import { openDialog } from '../frame/dialog.tsx'
-import { Action, type Preview } from './action.tsx'
+import { openConfirmation, type Preview } from './action.tsx'
 
 /** `PRODUCER:EPOCH`, as the CLI prints and accepts it. */
 export function transactionName({ producerId, producerEpoch }: Transaction): string {
@@ -12,18 +11,15 @@ export function transactionName({ producerId, producerEpoch }: Transaction): str
 export function openAbortTransaction(transaction: Transaction): void {
   const { producerId, producerEpoch } = transaction
   const name = transactionName(transaction)
-  const preview = async (): Promise<Preview> => ({
+  const preview: Preview = {
     text: 'Discards its records and staged offsets. Its producer receives an error or retries. This cannot be undone.',
     tone: 'bad',
     confirm: name,
+  }
+  openConfirmation(`Abort transaction ${name}`, {
+    preview,
+    cliArgs: ['transaction', 'abort', name],
+    submitLabel: 'Abort transaction',
+    onSubmit: () => callApi('abortTransaction', { producerId, producerEpoch }),
   })
-  openDialog(`Abort transaction ${name}`, () => (
-    <Action
-      previewKey=""
-      preview={preview}
-      cliArgs={['transaction', 'abort', name]}
-      submitLabel="Abort transaction"
-      onSubmit={() => callApi('abortTransaction', { producerId, producerEpoch })}
-    />
-  ))
 }

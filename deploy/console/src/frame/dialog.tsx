@@ -2,6 +2,7 @@
 import { type Signal, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { Button } from '../parts/controls.tsx'
 import { route } from './router.ts'
 
 interface OpenDialog {
@@ -47,9 +48,7 @@ export function FormButtons({
       <button type="submit" class={className} disabled={isDisabled}>
         {submit}
       </button>
-      <button type="button" disabled={isSubmitting.value} onClick={closeDialog}>
-        Cancel
-      </button>
+      <Button text="Cancel" disabled={isSubmitting.value} onClick={closeDialog} />
     </div>
   )
 }

@@ -1,5 +1,5 @@
 /** The layout around every page: the navigation bar, a notice while the broker is unreachable, and the footer. */
-
+import type { Signal } from '@preact/signals'
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
@@ -12,13 +12,14 @@ import { reloadAllTabs, session, sessionError } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { timeWithSecondsText } from '../format/times.ts'
 import { PageHead, SeverityMark, StatusMessage } from '../parts/basics.tsx'
+import { QuietButton, Select } from '../parts/controls.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
 import { openShortcutList } from './key-list.tsx'
 import { Page, titleOf } from './page.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
-import { singleKeyShortcuts, type Theme, theme, zone } from './preferences.ts'
+import { singleKeyShortcuts, theme, zone } from './preferences.ts'
 import { pageUrl, route } from './router.ts'
 
 export function Frame() {
@@ -132,9 +133,7 @@ function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
           {cluster !== null &&
             `. The page shows the state as of ${timeWithSecondsText(currentOutage.sinceMs, zone.value)}`}
           {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${formatDuration(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
-          <button type="button" class="quiet" onClick={retryNow}>
-            Try now
-          </button>
+          <QuietButton text="Try now" onClick={retryNow} />
           {others.length > 0 && ' Or open the console of '}
           {others.slice(0, 3).map(({ brokerId, host, port }, index) => (
             <span key={brokerId}>
@@ -150,11 +149,8 @@ function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
   )
 }
 
-const THEMES: readonly (readonly [Theme, string])[] = [
-  ['auto', 'system'],
-  ['light', 'light'],
-  ['dark', 'dark'],
-]
+const THEMES = [['auto', 'system'], 'light', 'dark'] as const
+const ZONES = ['UTC', ['local', 'local time']] as const
 
 function Footer({ cluster }: { readonly cluster: Cluster | null }) {
   const user = session.value?.user ?? null
@@ -167,38 +163,14 @@ function Footer({ cluster }: { readonly cluster: Cluster | null }) {
       {session.value?.isReadOnly && <span>Read-only</span>}
       {user !== null && (
         <span>
-          {user}{' '}
-          <button type="button" class="quiet" onClick={logOut}>
-            Log out
-          </button>
+          {user} <QuietButton text="Log out" onClick={logOut} />
         </span>
       )}
-      <label>
-        Times in{' '}
-        <select
-          value={zone.value}
-          onChange={(event) => {
-            zone.value = event.currentTarget.value === 'UTC' ? 'UTC' : 'local'
-          }}
-        >
-          <option value="UTC">UTC</option>
-          <option value="local">local time</option>
-        </select>
+      <label for="zone">
+        Times in <Select id="zone" choices={ZONES} value={zone.value} onChoose={setterOf(zone)} />
       </label>
-      <label>
-        Theme{' '}
-        <select
-          value={theme.value}
-          onChange={(event) => {
-            theme.value = event.currentTarget.value as Theme
-          }}
-        >
-          {THEMES.map(([value, name]) => (
-            <option key={value} value={value}>
-              {name}
-            </option>
-          ))}
-        </select>
+      <label for="theme">
+        Theme <Select id="theme" choices={THEMES} value={theme.value} onChoose={setterOf(theme)} />
       </label>
       <button type="button" class="quiet" onClick={openShortcutList}>
         Shortcuts {singleKeyShortcuts.value === 'on' && <kbd>?</kbd>}
@@ -252,4 +224,10 @@ function Login() {
 
 function logOut(): Promise<void> {
   return applyAtOnce('You may still be logged in', callApi('logOut', {}).then(reloadAllTabs))
+}
+
+function setterOf<Value>(preference: Signal<Value>): (value: Value) => void {
+  return (value) => {
+    preference.value = value
+  }
 }

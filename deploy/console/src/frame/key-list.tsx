@@ -1,5 +1,6 @@
 /** The dialog that lists the keyboard shortcuts and can disable the single-letter ones. */
 import { Pairs } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { singleKeyShortcuts } from './preferences.ts'
 
@@ -36,9 +37,7 @@ function ShortcutList() {
         </label>
       </p>
       <div class="actions">
-        <button type="button" onClick={closeDialog}>
-          Close
-        </button>
+        <Button text="Close" onClick={closeDialog} />
       </div>
     </>
   )

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { StatusMessage } from '../parts/basics.tsx'
+import { QuietButton } from '../parts/controls.tsx'
 import { Placeholder } from '../parts/section.tsx'
 
 export const Lazy = lazyScript(() => import('../pages/lazy-pages.ts'))
@@ -27,9 +28,7 @@ function lazyScript<Pages>(importScript: () => Promise<Pages>) {
     return (
       <StatusMessage tone="bad" label="Error">
         This page could not be loaded: the broker is unreachable, or it was upgraded.{' '}
-        <button type="button" class="quiet" onClick={() => location.reload()}>
-          Reload
-        </button>
+        <QuietButton text="Reload" onClick={() => location.reload()} />
       </StatusMessage>
     )
   }

@@ -2,9 +2,10 @@
  * The command palette: finds topics, groups, queues and brokers by name, and records by position, such as
  * `payments.settled 7@48211907`.
  */
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { integerText } from '../format/numbers.ts'
+import { TextInput } from '../parts/controls.tsx'
 import { parseTopicPosition } from '../records/record-position.ts'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { PAGES } from './pages.ts'
@@ -44,19 +45,16 @@ function Palette() {
   }
   return (
     <>
-      <input
-        type="text"
+      <TextInput
         role="combobox"
         aria-label="Go to"
         aria-controls="found"
         aria-expanded="true"
         aria-activedescendant={matches.length === 0 ? undefined : `found-${activeIndex}`}
         placeholder="Name, or a record: payments.settled 7@48211907"
-        spellcheck={false}
-        autocomplete="off"
         value={text}
-        onInput={(event) => {
-          setText(event.currentTarget.value)
+        onInput={(value) => {
+          setText(value)
           setSelectedIndex(0)
         }}
         onKeyDown={onKeyDown}
@@ -123,34 +121,24 @@ function useTopics(text: string): readonly Target[] {
 }
 
 function useNonTopicTargets(): readonly Target[] {
-  const pages = useRef(
-    PAGES.map(({ path, name }) => ({ kind: 'page', name, address: pageUrl(path === '' ? [] : [path]) })),
-  )
-  const [groups, setGroups] = useState<readonly Target[]>([])
-  const [queues, setQueues] = useState<readonly Target[]>([])
-  const [brokers, setBrokers] = useState<readonly Target[]>([])
-  useEffect(() => {
-    callApi('listGroups', {}).then(
-      ({ groups }) =>
-        setGroups(groups.map(({ group }) => ({ kind: 'group', name: group, address: groupPageUrl(group) }))),
-      () => undefined,
-    )
-    callApi('listQueues', {}).then(
-      ({ queues }) =>
-        setQueues(queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: queuePageUrl(queue) }))),
-      () => undefined,
-    )
-    callApi('describeCluster', {}).then(
-      ({ brokers }) =>
-        setBrokers(
-          brokers.map(({ brokerId }) => ({
-            kind: 'broker',
-            name: `Broker ${brokerId}`,
-            address: brokerPageUrl(brokerId),
-          })),
-        ),
-      () => undefined,
-    )
-  }, [])
-  return [...queues, ...groups, ...brokers, ...pages.current]
+  const queues = useLoadedOnce(() => callApi('listQueues', {}))?.queues ?? []
+  const groups = useLoadedOnce(() => callApi('listGroups', {}))?.groups ?? []
+  const brokers = useLoadedOnce(() => callApi('describeCluster', {}))?.brokers ?? []
+  return [
+    ...queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: queuePageUrl(queue) })),
+    ...groups.map(({ group }) => ({ kind: 'group', name: group, address: groupPageUrl(group) })),
+    ...brokers.map(({ brokerId }) => ({
+      kind: 'broker',
+      name: `Broker ${brokerId}`,
+      address: brokerPageUrl(brokerId),
+    })),
+    ...PAGES.map(({ path, name }) => ({ kind: 'page', name, address: pageUrl(path === '' ? [] : [path]) })),
+  ]
+}
+
+/** Returns `null` until the data has been loaded, and if that fails. */
+function useLoadedOnce<Data>(load: () => Promise<Data>): Data | null {
+  const [data, setData] = useState<Data | null>(null)
+  useEffect(() => void load().then(setData, () => undefined), [])
+  return data
 }

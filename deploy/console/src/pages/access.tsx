@@ -4,28 +4,41 @@ import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword, userNameOf } from '../actions/access-actions.tsx'
 import { openRemoveQuota, openSetQuota } from '../actions/quota-actions.tsx'
 import { callApi } from '../api/client.ts'
+import type { Parameters } from '../api/operations.ts'
 import { mayAlterCluster, mayAlterClusterConfigs } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { quotaOwner, quotaValue } from '../format/quotas.ts'
 import { PageHead, SectionHead } from '../parts/basics.tsx'
+import { Button, QuietButton, Select, ShortInput } from '../parts/controls.tsx'
 import { Section } from '../parts/section.tsx'
-import { CliCommand } from '../parts/shell.tsx'
-import { Table } from '../parts/table.tsx'
+import { FirstStep } from '../parts/shell.tsx'
+import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
 
 // A column's `kind` is its CSS class: `p2` columns are hidden on narrow screens. `sr` text is for screen readers only.
-const ACL_COLUMNS = [
-  { name: 'User' },
-  { name: 'Can' },
-  { name: 'On' },
-  { name: 'From', kind: 'p2' },
-  { name: <span class="sr">Remove</span> },
+const ACL_COLUMNS: readonly TableColumn<Acl>[] = [
+  column('User', 'name', ({ principal }) =>
+    principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '').replace(/^\s.*|.*\s$/, '"$&"'),
+  ),
+  column('Can', '', ({ permission, operation }) => (
+    <>
+      {permission === 'deny' && <strong>not </strong>}
+      {operation === 'all' ? 'everything' : operation}
+    </>
+  )),
+  column('On', 'name', resourceText),
+  column('From', 'p2 dim', ({ host }) => (host === '*' ? 'any address' : host)),
+  column(hidden('Remove'), 'num', (acl) => mayAlterCluster() && <AclButton acl={acl} />),
 ]
-const USER_COLUMNS = [{ name: 'User' }, { name: 'Logs in with', kind: 'p2' }, { name: <span class="sr">Change</span> }]
-const QUOTA_COLUMNS = [
-  { name: 'For' },
-  { name: 'Limit' },
-  { name: 'Per second and broker', kind: 'num' },
-  { name: <span class="sr">Change</span> },
+const USER_COLUMNS: readonly TableColumn<User>[] = [
+  column('User', '', ({ name }) => name),
+  column('Logs in with', 'p2 dim', ({ mechanisms }) => mechanisms.join(', ')),
+  column(hidden('Change'), 'num', ({ name }) => mayAlterCluster() && <UserButtons name={name} />),
+]
+const QUOTA_COLUMNS: readonly TableColumn<Quota>[] = [
+  column('For', '', quotaOwner),
+  column('Limit', '', ({ key }) => <code>{key}</code>),
+  column('Per second and broker', 'num', quotaValue),
+  column(hidden('Change'), 'num', (quota) => mayAlterClusterConfigs() && <QuotaButtons quota={quota} />),
 ]
 
 export function AccessPage() {
@@ -36,28 +49,16 @@ export function AccessPage() {
     <>
       <PageHead title="Access">
         <span class="grow" />
-        {mayAlterCluster() && (
-          <button type="button" onClick={openAddAcl}>
-            Allow or deny…
-          </button>
-        )}
+        {mayAlterCluster() && <Button text="Allow or deny…" onClick={openAddAcl} />}
       </PageHead>
       <AccessCheck />
       <Section source={acls}>{(list) => <Acls list={list} />}</Section>
       <SectionHead title="Users with a password">
-        {mayAlterCluster() && (
-          <button type="button" class="quiet" onClick={() => openSetPassword(null)}>
-            Add a user…
-          </button>
-        )}
+        {mayAlterCluster() && <QuietButton text="Add a user…" onClick={() => openSetPassword(null)} />}
       </SectionHead>
       <Section source={users}>{(list) => <Users users={list.users} />}</Section>
       <SectionHead title="Quotas">
-        {mayAlterClusterConfigs() && (
-          <button type="button" class="quiet" onClick={() => openSetQuota(null)}>
-            Set a quota…
-          </button>
-        )}
+        {mayAlterClusterConfigs() && <QuietButton text="Set a quota…" onClick={() => openSetQuota(null)} />}
       </SectionHead>
       <Section source={quotas}>{(list) => <Quotas quotas={list.quotas} />}</Section>
     </>
@@ -86,57 +87,24 @@ function AccessCheck() {
   return (
     <div class="tools sentence">
       <label for="check-user">Can</label>
-      <input
-        id="check-user"
-        type="text"
-        class="short"
-        placeholder="user"
-        value={user}
-        onInput={(event) => setUser(event.currentTarget.value)}
-      />
-      <select
+      <ShortInput id="check-user" placeholder="user" value={user} onInput={setUser} />
+      <Select
         aria-label="Do what"
-        value={checkIndex}
-        onChange={(event) => setCheckIndex(Number(event.currentTarget.value))}
-      >
-        {CHECKS.map(([text], index) => (
-          <option key={text} value={index}>
-            {text}
-          </option>
-        ))}
-      </select>
-      {!isCluster && (
-        <input
-          type="text"
-          class="short"
-          aria-label="Name"
-          placeholder="name"
-          value={name}
-          onInput={(event) => setName(event.currentTarget.value)}
-        />
-      )}
-      {needsHost && (
-        <input
-          type="text"
-          class="short"
-          aria-label="From address"
-          placeholder="from address"
-          value={host}
-          onInput={(event) => setHost(event.currentTarget.value)}
-        />
-      )}
-      ?
+        choices={CHECKS.map(([text], index) => [String(index), text] as const)}
+        value={String(checkIndex)}
+        onChoose={(index) => setCheckIndex(Number(index))}
+      />
+      {!isCluster && <ShortInput aria-label="Name" placeholder="name" value={name} onInput={setName} />}
+      {needsHost && <ShortInput aria-label="From address" placeholder="from address" value={host} onInput={setHost} />}?
       <span role="status">
         {isComplete && (
           <CheckResult
             key={`${user} ${checkIndex} ${name}`}
-            {...{
-              principal: `User:${userNameOf(user)}`,
-              ...(needsHost && { host: host.trim() }),
-              operation,
-              resourceType,
-              resourceName: isCluster ? 'kafka-cluster' : name.trim(),
-            }}
+            principal={`User:${userNameOf(user)}`}
+            {...(needsHost && { host: host.trim() })}
+            operation={operation}
+            resourceType={resourceType}
+            resourceName={isCluster ? 'kafka-cluster' : name.trim()}
           />
         )}
       </span>
@@ -144,13 +112,7 @@ function AccessCheck() {
   )
 }
 
-function CheckResult(request: {
-  readonly principal: string
-  readonly host?: string
-  readonly operation: Operation
-  readonly resourceType: AclResourceType
-  readonly resourceName: string
-}) {
+function CheckResult(request: Parameters<'checkAccess'>) {
   const source = useSource(`access ${JSON.stringify(request)}`, () => callApi('checkAccess', request))
   const result = source.data.value
   if (result === null) return <>{source.error.value?.message}</>
@@ -168,48 +130,15 @@ function CheckResult(request: {
 
 function Acls({ list: { acls } }: { readonly list: AclList }) {
   if (acls.length === 0) {
-    return (
-      <div class="empty">
-        <p>No ACLs. Allow a service to write a topic with:</p>
-        <CliCommand words={['acl', 'add', '--allow', 'USER', '--producer', '--topic', 'TOPIC']} />
-      </div>
-    )
+    const words = ['acl', 'add', '--allow', 'USER', '--producer', '--topic', 'TOPIC']
+    return <FirstStep text="No ACLs. Allow a service to write a topic with:" words={words} />
   }
-  return (
-    <Table label="ACLs" columns={ACL_COLUMNS}>
-      {acls.map((acl) => (
-        <AclRow key={JSON.stringify(acl)} acl={acl} />
-      ))}
-    </Table>
-  )
+  return <Table label="ACLs" columns={ACL_COLUMNS} items={acls} keyOf={JSON.stringify} />
 }
 
-function AclRow({ acl }: { readonly acl: Acl }) {
-  const { principal, permission, operation, host } = acl
+function AclButton({ acl }: { readonly acl: Acl }) {
   return (
-    <tr>
-      <td class="name">
-        {principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '').replace(/^\s.*|.*\s$/, '"$&"')}
-      </td>
-      <td>
-        {permission === 'deny' && <strong>not </strong>}
-        {operation === 'all' ? 'everything' : operation}
-      </td>
-      <td class="name">{resourceText(acl)}</td>
-      <td class="p2 dim">{host === '*' ? 'any address' : host}</td>
-      <td class="num">
-        {mayAlterCluster() && (
-          <button
-            type="button"
-            class="quiet"
-            aria-label={`Remove an ACL of ${principal}`}
-            onClick={() => openRemoveAcl(acl)}
-          >
-            Remove
-          </button>
-        )}
-      </td>
-    </tr>
+    <QuietButton text="Remove" aria-label={`Remove an ACL of ${acl.principal}`} onClick={() => openRemoveAcl(acl)} />
   )
 }
 
@@ -226,63 +155,29 @@ export function resourceText({ resourceType, pattern, resourceName }: Acl) {
 
 function Users({ users }: { readonly users: readonly User[] }) {
   if (users.length === 0) return <p class="dim">None. Certificates and tokens need no entry here.</p>
+  return <Table label="Users" columns={USER_COLUMNS} items={users} keyOf={({ name }) => name} />
+}
+
+function UserButtons({ name }: { readonly name: string }) {
   return (
-    <Table label="Users" columns={USER_COLUMNS}>
-      {users.map(({ name, mechanisms }) => (
-        <tr key={name}>
-          <td>{name}</td>
-          <td class="p2 dim">{mechanisms.join(', ')}</td>
-          <td class="num">
-            {mayAlterCluster() && (
-              <>
-                <button
-                  type="button"
-                  class="quiet"
-                  aria-label={`New password for ${name}`}
-                  onClick={() => openSetPassword(name)}
-                >
-                  New password
-                </button>{' '}
-                <button type="button" class="quiet" aria-label={`Remove ${name}`} onClick={() => openRemoveUser(name)}>
-                  Remove
-                </button>
-              </>
-            )}
-          </td>
-        </tr>
-      ))}
-    </Table>
+    <>
+      <QuietButton text="New password" aria-label={`New password for ${name}`} onClick={() => openSetPassword(name)} />{' '}
+      <QuietButton text="Remove" aria-label={`Remove ${name}`} onClick={() => openRemoveUser(name)} />
+    </>
   )
 }
 
 function Quotas({ quotas }: { readonly quotas: readonly Quota[] }) {
   if (quotas.length === 0) return <p class="dim">None: all clients may write and read as much as they can.</p>
-  return (
-    <Table label="Quotas" columns={QUOTA_COLUMNS}>
-      {quotas.map((quota) => (
-        <tr key={JSON.stringify(quota)}>
-          <td>{quotaOwner(quota)}</td>
-          <td>
-            <code>{quota.key}</code>
-          </td>
-          <td class="num">{quotaValue(quota)}</td>
-          <td class="num">{mayAlterClusterConfigs() && <QuotaButtons quota={quota} />}</td>
-        </tr>
-      ))}
-    </Table>
-  )
+  return <Table label="Quotas" columns={QUOTA_COLUMNS} items={quotas} keyOf={JSON.stringify} />
 }
 
 function QuotaButtons({ quota }: { readonly quota: Quota }) {
   const name = `${quota.key} of ${quotaOwner(quota)}`
   return (
     <>
-      <button type="button" class="quiet" aria-label={`Change ${name}`} onClick={() => openSetQuota(quota)}>
-        Change
-      </button>{' '}
-      <button type="button" class="quiet" aria-label={`Remove ${name}`} onClick={() => openRemoveQuota(quota)}>
-        Remove
-      </button>
+      <QuietButton text="Change" aria-label={`Change ${name}`} onClick={() => openSetQuota(quota)} />{' '}
+      <QuietButton text="Remove" aria-label={`Remove ${name}`} onClick={() => openRemoveQuota(quota)} />
     </>
   )
 }

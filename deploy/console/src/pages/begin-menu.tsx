@@ -2,7 +2,6 @@
  * The menu that selects where the record list starts: the newest or oldest record, a time, an offset, or a group's
  * committed offset.
  */
-
 import { useState } from 'preact/hooks'
 import { applyAtOnce } from '../actions/change-failure.tsx'
 import { ApiResponseError, callApi } from '../api/client.ts'
@@ -12,6 +11,7 @@ import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
 import { StatusMessage } from '../parts/basics.tsx'
+import { TextInput } from '../parts/controls.tsx'
 import { toSentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 
@@ -129,15 +129,7 @@ function Prompt({
     <form onSubmit={submit}>
       <div class="form">
         <label for="place">{label}</label>
-        <input
-          id="place"
-          type="text"
-          list="places"
-          spellcheck={false}
-          autocomplete="off"
-          value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
-        />
+        <TextInput id="place" list="places" value={text} onInput={setText} />
         {choices !== null && (
           <datalist id="places">
             {choices.map((choice) => (

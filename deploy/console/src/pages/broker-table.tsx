@@ -2,8 +2,8 @@
 import type { Broker } from '@stratalog/proto/http-api'
 import { integerOrUnknown, percent, UNKNOWN } from '../format/numbers.ts'
 import { brokerPageUrl } from '../frame/router.ts'
-import { Age, Amount, BytesPerSecond, Time } from '../parts/basics.tsx'
-import { Table } from '../parts/table.tsx'
+import { Age, Amount, BytesPerSecond, Since } from '../parts/basics.tsx'
+import { hidden, TableFrame } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
 
 // The CSS classes `p2` and `p3` mark lower-priority content, which is hidden on narrow screens.
@@ -13,7 +13,7 @@ const COLUMNS = [
   { name: 'Leaders', kind: 'num' },
   { name: 'Replicas', kind: 'num p2' },
   { name: 'Disk', kind: 'num' },
-  { name: <span class="sr">Disk usage as a bar</span>, kind: 'p2' },
+  { name: hidden('Disk usage as a bar'), kind: 'p2' },
   { name: 'In', kind: 'num p3' },
   { name: 'Out', kind: 'num p3' },
   { name: 'Rack', kind: 'p3' },
@@ -28,11 +28,11 @@ export function diskUsedFraction({ diskBytes, diskFreeBytes }: Broker): number |
 
 export function BrokerTable({ brokers }: { readonly brokers: readonly Broker[] }) {
   return (
-    <Table label="Brokers" columns={COLUMNS}>
+    <TableFrame label="Brokers" columns={COLUMNS}>
       {brokers.map((broker) => (
         <BrokerRow key={broker.brokerId} broker={broker} />
       ))}
-    </Table>
+    </TableFrame>
   )
 }
 
@@ -64,8 +64,7 @@ function BrokerRow({ broker }: { readonly broker: Broker }) {
         {broker.isStandby && ', standby'}
         {isUnreachable && unreachableSinceAtMs !== null && (
           <span class="dim p2">
-            {' since '}
-            <Time atMs={unreachableSinceAtMs} />
+            <Since atMs={unreachableSinceAtMs} />
           </span>
         )}
       </td>

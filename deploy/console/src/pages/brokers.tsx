@@ -7,16 +7,17 @@ import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { bytesText, counted, integerOrUnknown, integerText, shortBytes, UNKNOWN } from '../format/numbers.ts'
+import { bytesText, counted, integerOrUnknown, shortBytes } from '../format/numbers.ts'
 import { LazySites } from '../frame/lazy.tsx'
 import { brokerPageUrl, pageUrl } from '../frame/router.ts'
-import { PageHead, SectionHead, Time } from '../parts/basics.tsx'
+import { PageHead, SectionHead, Since } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
-import { Table } from '../parts/table.tsx'
+import { column, ReplicaTable, type TableColumn } from '../parts/table.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
-import { TimePlot } from '../plots/time-plot.tsx'
+import { hasValues } from '../plots/scale.ts'
+import { TimePlot, useHistory } from '../plots/time-plot.tsx'
 import { BrokerTable } from './broker-table.tsx'
 import { toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
@@ -27,13 +28,6 @@ const STATE_TEXTS: Readonly<Record<Balance['state'], string>> = {
   waiting: 'Balancing is blocked.',
   paused: 'Paused: no new moves start.',
 }
-
-const QUORUM_COLUMNS = [
-  { name: 'Broker' },
-  { name: 'Role' },
-  { name: 'End offset', kind: 'num' },
-  { name: 'Lag', kind: 'num' },
-]
 
 export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   const cluster = useCluster()
@@ -96,14 +90,8 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
         <>
           <p>
             No contact
-            {unreachableSinceAtMs !== null && (
-              <>
-                {' '}
-                since <Time atMs={unreachableSinceAtMs} />
-              </>
-            )}
-            . Check its process, its host{host !== null && ` (${host})`} and the network. Its log is on its standard
-            error.
+            <Since atMs={unreachableSinceAtMs} />. Check its process, its host{host !== null && ` (${host})`} and the
+            network. Its log is on its standard error.
           </p>
           <CliCommand words={['cluster', 'health']} />
         </>
@@ -133,47 +121,25 @@ function BrokerButtons({ broker }: { readonly broker: Broker }) {
   const { state, isDrained, isDecommissioning } = broker
   return (
     <p class="buttons">
-      {state === 'running' && (
-        <button type="button" onClick={() => openDrain(broker)}>
-          Drain…
-        </button>
-      )}
-      {isDrained && !isDecommissioning && (
-        <button type="button" onClick={() => openUndrain(broker)}>
-          End maintenance…
-        </button>
-      )}
+      {state === 'running' && <Button text="Drain…" onClick={() => openDrain(broker)} />}
+      {isDrained && !isDecommissioning && <Button text="End maintenance…" onClick={() => openUndrain(broker)} />}
       {isDecommissioning ? (
-        <button type="button" onClick={() => openCancelDecommission(broker)}>
-          Keep broker…
-        </button>
+        <Button text="Keep broker…" onClick={() => openCancelDecommission(broker)} />
       ) : (
-        <button type="button" class="danger" onClick={() => openDecommission(broker)}>
-          Decommission…
-        </button>
+        <Button text="Decommission…" class="danger" onClick={() => openDecommission(broker)} />
       )}
     </p>
   )
 }
 
-function QuorumTable({ quorum }: { readonly quorum: Quorum }) {
-  const { voters, learners, leaderEpoch } = quorum
-  return (
-    <Table label="Metadata quorum" columns={QUORUM_COLUMNS}>
-      {[...voters, ...learners].map((replica) => (
-        <tr key={replica.brokerId} class={replica.isLive ? '' : 'warn'}>
-          <td>
-            <a href={brokerPageUrl(replica.brokerId)}>{replica.brokerId}</a>
-          </td>
-          <td>{quorumRole(replica, leaderEpoch)}</td>
-          <td class="num">{integerOrUnknown(replica.logEndOffset)}</td>
-          <td class="num">
-            {replica.role === 'leader' ? '0' : replica.lagOffsets === null ? UNKNOWN : integerText(replica.lagOffsets)}
-          </td>
-        </tr>
-      ))}
-    </Table>
-  )
+function QuorumTable({ quorum: { voters, learners, leaderEpoch } }: { readonly quorum: Quorum }) {
+  const columns: readonly TableColumn<Replica>[] = [
+    column('Broker', '', ({ brokerId }) => <a href={brokerPageUrl(brokerId)}>{brokerId}</a>),
+    column('Role', '', (replica) => quorumRole(replica, leaderEpoch)),
+    column('End offset', 'num', ({ logEndOffset }) => integerOrUnknown(logEndOffset)),
+    column('Lag', 'num', ({ role, lagOffsets }) => (role === 'leader' ? '0' : integerOrUnknown(lagOffsets))),
+  ]
+  return <ReplicaTable label="Metadata quorum" columns={columns} items={[...voters, ...learners]} />
 }
 
 function quorumRole({ role, isLive }: Replica, leaderEpoch: number): string {
@@ -206,19 +172,11 @@ function BalanceSection() {
 function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly isIdle: boolean }) {
   return (
     <p class="buttons">
-      {isIdle && (
-        <button type="button" onClick={openBalanceDialog}>
-          Balance now…
-        </button>
-      )}
+      {isIdle && <Button text="Balance now…" onClick={openBalanceDialog} />}
       {isPaused ? (
-        <button type="button" onClick={() => applyAtOnce('Resume balancing', callApi('resumeBalancing', {}))}>
-          Resume
-        </button>
+        <Button text="Resume" onClick={() => applyAtOnce('Resume balancing', callApi('resumeBalancing', {}))} />
       ) : (
-        <button type="button" onClick={() => applyAtOnce('Pause balancing', callApi('pauseBalancing', {}))}>
-          Pause
-        </button>
+        <Button text="Pause" onClick={() => applyAtOnce('Pause balancing', callApi('pauseBalancing', {}))} />
       )}
     </p>
   )
@@ -226,11 +184,7 @@ function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly is
 
 /** Plots a broker's throughput and write latency over the last hour. */
 function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
-  const source = useSource(
-    `broker history ${brokerId}`,
-    () => callApi('readHistory', { brokerId, minutes: 60 }).then(withoutUnknownStart),
-    30_000,
-  )
+  const source = useHistory({ brokerId, minutes: 60 })
   return (
     <Section source={source} rows={5}>
       {({ endAtMs, bytesInPerSecond, bytesOutPerSecond, writeP99Ms }) => (

@@ -4,19 +4,10 @@ import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, queuePageUrl } from '../frame/router.ts'
 import { Duration, SeverityMark, type Tone } from '../parts/basics.tsx'
+import { column, type TableColumn } from '../parts/table.tsx'
 import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 
-/** `kind` holds CSS classes: `num` aligns right, and `p2` and `p3` mark columns that narrow screens hide. */
-const COLUMNS = [
-  { name: 'Group' },
-  { name: 'Time lag', kind: 'num' },
-  { name: 'Record lag', kind: 'num p2' },
-  { name: 'Last hour', kind: 'p2' },
-  { name: 'State', kind: 'p2' },
-  { name: 'Members', kind: 'num p3' },
-  { name: 'Topics', kind: 'p3' },
-]
 const STATES: Readonly<Record<Group['state'], string>> = {
   empty: 'no members',
   reconciling: 'rebalancing',
@@ -48,11 +39,10 @@ export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
     <VirtualTable
       label="Consumer groups"
       className="groups"
-      columns={COLUMNS}
+      columns={columnsOf(trends)}
       items={groups}
       keyOf={({ group }) => group}
       toneOf={(group) => toneOfGroup(group) ?? ''}
-      cellsOf={(group) => cellsOf(group, trends)}
       onVisible={trends.setVisibleNames}
     />
   )
@@ -63,27 +53,31 @@ function stateOf({ group, queues: [queue], stall, state }: Group) {
   return stall === null ? STATES[state] : `${stall.isStuck ? 'stuck' : 'slow'} on partition ${stall.partition}`
 }
 
-function cellsOf(group: Group, trends: Trends) {
-  const tone = toneOfGroup(group)
-  const { topics } = group
+function columnsOf(trends: Trends): TableColumn<Group>[] {
   return [
-    <>
-      {tone !== null && <SeverityMark tone={tone} />}
-      <a href={groupPageUrl(group.group)}>{group.group}</a>
-    </>,
-    <Duration ms={group.lagMs} />,
-    integerOrUnknown(group.lagRecords),
-    <Trend
-      values={trends.valuesOf(group.group)}
-      tone={tone ?? ''}
-      scaleMin={LAG_SCALE_MIN}
-      label="Records to read, the last hour"
-    />,
-    stateOf(group),
-    integerText(group.memberCount),
-    <span class="dim">
-      {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS_MAX).join(', ')}
-      {topics.length > SHOWN_TOPICS_MAX && ` and ${counted(topics.length - SHOWN_TOPICS_MAX, 'more', 'more')}`}
-    </span>,
+    column('Group', '', (group) => (
+      <>
+        <SeverityMark tone={toneOfGroup(group)} />
+        <a href={groupPageUrl(group.group)}>{group.group}</a>
+      </>
+    )),
+    column('Time lag', 'num', ({ lagMs }) => <Duration ms={lagMs} />),
+    column('Record lag', 'num p2', ({ lagRecords }) => integerOrUnknown(lagRecords)),
+    column('Last hour', 'p2', (group) => (
+      <Trend
+        values={trends.valuesOf(group.group)}
+        tone={toneOfGroup(group) ?? ''}
+        scaleMin={LAG_SCALE_MIN}
+        label="Records to read, the last hour"
+      />
+    )),
+    column('State', 'p2', stateOf),
+    column('Members', 'num p3', ({ memberCount }) => integerText(memberCount)),
+    column('Topics', 'p3', ({ topics }) => (
+      <span class="dim">
+        {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS_MAX).join(', ')}
+        {topics.length > SHOWN_TOPICS_MAX && ` and ${counted(topics.length - SHOWN_TOPICS_MAX, 'more', 'more')}`}
+      </span>
+    )),
   ]
 }

@@ -1,5 +1,4 @@
 /** The page of a consumer group. It shows the members, their partitions, and any partitions that are stuck. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets, openSkip } from '../actions/group-actions.tsx'
@@ -9,32 +8,33 @@ import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
 import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
+import { Button, QuietButton } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
-import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
-import { TimePlot } from '../plots/time-plot.tsx'
+import { Cells, column, hidden, type TableColumn, TableFrame } from '../parts/table.tsx'
+import { hasValues } from '../plots/scale.ts'
+import { TimePlot, useHistory } from '../plots/time-plot.tsx'
 import { ProblemItem } from './problems.tsx'
 
-// The CSS classes `p2` and `p3` mark lower-priority content, which is hidden on narrow screens.
-const TOPIC_COLUMN = { name: 'Topic', kind: 'p3' }
-const COLUMNS = [
-  { name: 'Member' },
-  { name: 'Partition', kind: 'num' },
-  { name: 'Committed offset', kind: 'num' },
-  { name: 'End offset', kind: 'num p2' },
-  { name: 'Lag', kind: 'num' },
-  { name: 'Time lag', kind: 'num p2' },
-  { name: 'Last commit', kind: 'num p2' },
-  { name: <span class="sr">Skip</span> },
+const TOPIC_COLUMN = column<GroupPartition>('Topic', 'p3', ({ topic }) => <a href={topicPageUrl(topic)}>{topic}</a>)
+const COLUMNS: readonly TableColumn<GroupPartition>[] = [
+  column('Partition', 'num', ({ topic, partition }) => (
+    <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
+  )),
+  column('Committed offset', 'num', ({ topic, partition, committedOffset, endOffset }) => {
+    if (committedOffset === null || committedOffset >= (endOffset ?? 0)) return integerOrUnknown(committedOffset)
+    return <a href={recordPageUrl(topic, partition, committedOffset)}>{integerText(committedOffset)}</a>
+  }),
+  column('End offset', 'num p2', ({ endOffset }) => integerOrUnknown(endOffset)),
+  column('Lag', 'num', ({ lagRecords }) => integerOrUnknown(lagRecords)),
+  column('Time lag', 'num p2', ({ lagMs }) => <Duration ms={lagMs} />),
+  column('Last commit', 'num p2', ({ committedAtMs }) =>
+    committedAtMs === null ? UNKNOWN : [<Age atMs={committedAtMs} />, ' ago'],
+  ),
 ]
 
 export function GroupPage({ group }: { readonly group: string }) {
   const source = useSource(`group ${group}`, () => callApi('describeGroup', { group }))
-  const history = useSource(
-    `group history ${group}`,
-    () => callApi('readHistory', { group, minutes: 60 }).then(withoutUnknownStart),
-    30_000,
-  )
+  const history = useHistory({ group, minutes: 60 })
   const details = source.data.value
   return (
     <>
@@ -44,18 +44,12 @@ export function GroupPage({ group }: { readonly group: string }) {
           <>
             {details.queues.length === 0 && mayMove(details) && (
               <>
-                <button type="button" onClick={() => openSkip(group, null)}>
-                  Skip by position…
-                </button>
-                <button type="button" onClick={() => openResetOffsets(group)}>
-                  Reset offsets…
-                </button>
+                <Button text="Skip by position…" onClick={() => openSkip(group, null)} />
+                <Button text="Reset offsets…" onClick={() => openResetOffsets(group)} />
               </>
             )}
             {details.members.length + details.workerCount === 0 && details.rights.includes('delete') && (
-              <button type="button" class="danger" onClick={() => openDeleteGroup(details)}>
-                Delete…
-              </button>
+              <Button text="Delete…" class="danger" onClick={() => openDeleteGroup(details)} />
             )}
           </>
         )}
@@ -139,11 +133,7 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
     transaction === undefined
       ? [
           <a href={recordPageUrl(topic, partition, offset)}>Open the record</a>,
-          mayMove(details) && (
-            <button type="button" class="quiet" onClick={() => openSkip(details.group, stall)}>
-              Skip it…
-            </button>
-          ),
+          mayMove(details) && <QuietButton text="Skip it…" onClick={() => openSkip(details.group, stall)} />,
         ]
       : [<a href={pageUrl(['transactions', transaction])}>Open the transaction</a>]
   const subjects = {
@@ -197,7 +187,11 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
   const { members, partitions } = details
   const owners: (GroupMember | null)[] = [...members, null]
   const topics = new Set(partitions.map(({ topic }) => topic))
-  const hasTopicColumn = topics.size > 1
+  const columns: readonly TableColumn<GroupPartition>[] = [
+    ...(topics.size > 1 ? [TOPIC_COLUMN] : []),
+    ...COLUMNS,
+    column(hidden('Skip'), 'num', (partition) => mayMove(details) && skipButton(details.group, partition)),
+  ]
   if (partitions.length === 0 && members.length === 0) return null
   return (
     <>
@@ -209,11 +203,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
             </a>
           ))}
       </SectionHead>
-      <Table
-        label="Partitions by member"
-        columns={hasTopicColumn ? COLUMNS.toSpliced(1, 0, TOPIC_COLUMN) : COLUMNS}
-        className="owners"
-      >
+      <TableFrame label="Partitions by member" columns={[{ name: 'Member' }, ...columns]} className="owners">
         {owners.map((owner) => {
           const ownedPartitions = partitions.filter(({ ownerMemberId }) => ownerMemberId === (owner?.memberId ?? null))
           if (ownedPartitions.length === 0 && owner === null) return null
@@ -223,11 +213,11 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
               owner={owner}
               partitions={ownedPartitions}
               details={details}
-              hasTopicColumn={hasTopicColumn}
+              columns={columns}
             />
           )
         })}
-      </Table>
+      </TableFrame>
     </>
   )
 }
@@ -236,13 +226,13 @@ function OwnerRows({
   owner,
   partitions,
   details,
-  hasTopicColumn,
+  columns,
 }: {
   readonly owner: GroupMember | null
   readonly partitions: readonly GroupPartition[]
   readonly details: GroupDetails
   /** Whether to show a topic column, because the group reads several topics. */
-  readonly hasTopicColumn: boolean
+  readonly columns: readonly TableColumn<GroupPartition>[]
 }) {
   const head = (
     <th scope="rowgroup" rowSpan={Math.max(1, partitions.length)} class="owner">
@@ -261,7 +251,7 @@ function OwnerRows({
     return (
       <tr class="first">
         {head}
-        <td colSpan={COLUMNS.length} class="dim">
+        <td colSpan={columns.length} class="dim">
           no partitions
         </td>
       </tr>
@@ -279,19 +269,7 @@ function OwnerRows({
             class={`${isStuck ? 'bad' : ''} ${index === 0 ? 'first' : ''}`}
           >
             {index === 0 && head}
-            <PartitionCells partition={partition} hasTopicColumn={hasTopicColumn} />
-            <td class="num">
-              {mayMove(details) && Boolean(partition.lagRecords) && (
-                <button
-                  type="button"
-                  class="quiet"
-                  aria-label={`Skip a record of ${partition.topic}-${partition.partition}`}
-                  onClick={() => openSkip(details.group, { ...partition, offset: partition.committedOffset! })}
-                >
-                  Skip…
-                </button>
-              )}
-            </td>
+            <Cells columns={columns} item={partition} />
           </tr>
         )
       })}
@@ -299,45 +277,8 @@ function OwnerRows({
   )
 }
 
-function PartitionCells({
-  partition: groupPartition,
-  hasTopicColumn,
-}: {
-  readonly partition: GroupPartition
-  readonly hasTopicColumn: boolean
-}) {
-  const { topic, partition, committedOffset, committedAtMs, endOffset } = groupPartition
-  return (
-    <>
-      {hasTopicColumn && (
-        <td class="p3">
-          <a href={topicPageUrl(topic)}>{topic}</a>
-        </td>
-      )}
-      <td class="num">
-        <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
-      </td>
-      <td class="num">
-        {committedOffset === null || committedOffset >= (endOffset ?? 0) ? (
-          integerOrUnknown(committedOffset)
-        ) : (
-          <a href={recordPageUrl(topic, partition, committedOffset)}>{integerText(committedOffset)}</a>
-        )}
-      </td>
-      <td class="num p2">{integerOrUnknown(endOffset)}</td>
-      <td class="num">{integerOrUnknown(groupPartition.lagRecords)}</td>
-      <td class="num p2">
-        <Duration ms={groupPartition.lagMs} />
-      </td>
-      <td class="num p2">
-        {committedAtMs === null ? (
-          UNKNOWN
-        ) : (
-          <>
-            <Age atMs={committedAtMs} /> ago
-          </>
-        )}
-      </td>
-    </>
-  )
+function skipButton(group: string, { topic, partition, committedOffset, lagRecords }: GroupPartition) {
+  if (!lagRecords) return null
+  const skip = (): void => openSkip(group, { topic, partition, offset: committedOffset! })
+  return <QuietButton text="Skip…" aria-label={`Skip a record of ${topic}-${partition}`} onClick={skip} />
 }

@@ -5,12 +5,11 @@ import { callApi } from '../api/client.ts'
 import { seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { integerText } from '../format/numbers.ts'
-import { replaceQuery } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
-import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
+import { FilterInput, filterText, matcher, NoMatch } from '../parts/filter-input.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
-import { CliCommand } from '../parts/shell.tsx'
+import { FirstStep } from '../parts/shell.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
 import { lagText } from './health-texts.ts'
@@ -49,26 +48,14 @@ function FilteredGroups({ response: { groups, errors } }: { readonly response: G
   const matchingGroups = sorted.filter(({ group, topics }) => matches(`${group} ${topics.join(' ')}`))
   if (groups.length === 0 && errors.length === 0) {
     if (!seesAllGroups()) return <NoneVisible items="consumer groups" resource="group" />
-    return (
-      <div class="empty">
-        <p>No consumer groups yet. Start one with:</p>
-        <CliCommand words={['consume', 'TOPIC', '--group', 'NAME']} />
-      </div>
-    )
+    return <FirstStep text="No consumer groups yet. Start one with:" words={['consume', 'TOPIC', '--group', 'NAME']} />
   }
   return (
     <>
       <ErrorList errors={errors} />
       <FilterInput label="Filter groups" placeholder="Filter by group or topic" />
       {matchingGroups.length > 0 && <GroupList groups={matchingGroups} />}
-      {matchingGroups.length === 0 && groups.length > 0 && (
-        <p class="empty">
-          No group matches.{' '}
-          <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
-            Clear the filter
-          </button>
-        </p>
-      )}
+      {matchingGroups.length === 0 && groups.length > 0 && <NoMatch item="group" />}
     </>
   )
 }

@@ -32,13 +32,12 @@ const INITIAL_STATE: LiveState = {
 }
 
 /**
- * Follows the topic's new records while `isOn` is true. The returned `resume` shows the records that were held back.
+ * Follows the topic's new records. The returned `resume` shows the records that were held back.
  * @param isUserReading whether the user is reading the list.
  */
 export function useLiveRecords(
   topic: string,
   filter: string,
-  isOn: boolean,
   isUserReading: () => boolean,
 ): LiveState & { readonly resume: () => void } {
   const [state, setState] = useState(INITIAL_STATE)
@@ -55,7 +54,6 @@ export function useLiveRecords(
   useEffect(() => {
     setState(INITIAL_STATE)
     waiting.current = { records: [], count: 0 }
-    if (!isOn) return
     const update = (change: Partial<LiveState>): void => setState((previous) => ({ ...previous, ...change }))
     return follow({ topic, filter }, update, ({ records, share }) => {
       waiting.current.records = [...records.sort(newestFirst), ...waiting.current.records].slice(0, SHOWN_MAX)
@@ -63,7 +61,7 @@ export function useLiveRecords(
       update({ share, waitingCount: waiting.current.count, ...(share < 1 && { hasGap: true }) })
       if (!isUserReading()) resume()
     })
-  }, [topic, filter, isOn])
+  }, [topic, filter])
   return { ...state, resume }
 }
 

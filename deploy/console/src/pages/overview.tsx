@@ -1,5 +1,4 @@
 /** The overview page: problems, availability, traffic and recent changes. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { Change, Cluster, GroupList, History } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
@@ -12,26 +11,20 @@ import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../fra
 import { Choice, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
-import { type PlotEvent, TimePlot } from '../plots/time-plot.tsx'
+import { hasValues } from '../plots/scale.ts'
+import { type PlotEvent, TimePlot, useHistory } from '../plots/time-plot.tsx'
 import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
 import { availabilityText, healthHeadline, lagText, toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
 import { Welcome } from './welcome.tsx'
 
-type Range = '1h' | '6h' | '24h'
-
-const RANGES: readonly (readonly [Range, string])[] = [
-  ['1h', '1 h'],
-  ['6h', '6 h'],
-  ['24h', '24 h'],
-]
-const MINUTES: Readonly<Record<Range, number>> = { '1h': 60, '6h': 360, '24h': 1440 }
-const RANGE_TITLES: Readonly<Record<Range, string>> = {
-  '1h': 'Last hour',
-  '6h': 'Last 6 hours',
-  '24h': 'Last 24 hours',
+const RANGES = {
+  '1h': { label: '1 h', minutes: 60, title: 'Last hour' },
+  '6h': { label: '6 h', minutes: 360, title: 'Last 6 hours' },
+  '24h': { label: '24 h', minutes: 1440, title: 'Last 24 hours' },
 }
+const RANGE_CHOICES = Object.entries(RANGES).map(([range, { label }]) => [range as keyof typeof RANGES, label] as const)
+
 const CHANGES_SHOWN_MAX = 12
 
 export function Overview() {
@@ -92,7 +85,7 @@ function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
             {notice}
           </p>
         ))}
-        <Traffic events={eventsOf(cluster)} isRecentlyStarted={isRecentlyStarted(cluster)} />
+        <Traffic cluster={cluster} />
       </div>
       <Changes />
     </div>
@@ -103,15 +96,12 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
   const { leaderless, underReplicated } = partitions
   const groups = useSource('groups', () => callApi('listGroups', {})).data.value
-  const fullest = brokers
-    .map((broker) => ({ broker, share: diskUsedFraction(broker) }))
-    .reduce<{ id: number; share: number; freeBytes: number } | null>(
-      (fullestSoFar, { broker, share }) =>
-        share !== null && share > (fullestSoFar?.share ?? -1)
-          ? { id: broker.brokerId, share, freeBytes: broker.diskFreeBytes! }
-          : fullestSoFar,
-      null,
-    )
+  const [fullest] = brokers
+    .flatMap((broker) => {
+      const share = diskUsedFraction(broker)
+      return share === null ? [] : { ...broker, share }
+    })
+    .sort((a, b) => b.share - a.share)
   return (
     <dl class="answers">
       <SummaryItem
@@ -131,11 +121,11 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
         value={integerOrUnknown(groups?.groups.length)}
         detail={groupDetail(groups)}
       />
-      {fullest !== null && (
+      {fullest !== undefined && (
         <SummaryItem
           title="Disk space"
           value={`${percent(1 - fullest.share)} % free`}
-          detail={`${bytesText(fullest.freeBytes)} on broker ${fullest.id}, the fullest`}
+          detail={`${bytesText(fullest.diskFreeBytes!)} on broker ${fullest.brokerId}, the fullest`}
         />
       )}
     </dl>
@@ -147,15 +137,7 @@ function groupDetail(list: GroupList | null): string {
   return list.groups.length + list.errors.length === 0 ? 'none yet' : lagText(list)
 }
 
-function SummaryItem({
-  title,
-  value,
-  detail,
-}: {
-  readonly title: string
-  readonly value: string
-  readonly detail: string
-}) {
+function SummaryItem({ title, value, detail }: Readonly<Record<'title' | 'value' | 'detail', string>>) {
   return (
     <div>
       <dt>{title}</dt>
@@ -184,33 +166,23 @@ function isRecentlyStarted({ brokers }: Cluster): boolean {
   return currentTime() - oldestAtMs < 3_600_000
 }
 
-function Traffic({
-  events,
-  isRecentlyStarted,
-}: {
-  readonly events: readonly PlotEvent[]
-  readonly isRecentlyStarted: boolean
-}) {
+function Traffic({ cluster }: { readonly cluster: Cluster }) {
   const chosen = route.value.query.get('range')
-  const defaultRange = isRecentlyStarted ? '1h' : '6h'
-  const range = RANGES.find(([each]) => each === chosen)?.[0] ?? defaultRange
-  const history = useSource(
-    `history ${range}`,
-    () => callApi('readHistory', { minutes: MINUTES[range] }).then(withoutUnknownStart),
-    30_000,
-  )
+  const defaultRange = isRecentlyStarted(cluster) ? '1h' : '6h'
+  const range = RANGE_CHOICES.find(([each]) => each === chosen)?.[0] ?? defaultRange
+  const history = useHistory({ minutes: RANGES[range].minutes })
   return (
     <section aria-label="Traffic">
-      <SectionHead title={RANGE_TITLES[range]}>
+      <SectionHead title={RANGES[range].title}>
         <Choice
           label="Range"
-          choices={RANGES}
+          choices={RANGE_CHOICES}
           value={range}
           onChoose={(next) => replaceQuery({ range: next === defaultRange ? null : next })}
         />
       </SectionHead>
       <Section source={history} rows={7}>
-        {(data) => <TrafficPlots history={data} events={events} />}
+        {(data) => <TrafficPlots history={data} events={eventsOf(cluster)} />}
       </Section>
     </section>
   )

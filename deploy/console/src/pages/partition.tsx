@@ -1,41 +1,20 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
-import type { PartitionDetails, Replica, Topic } from '@stratalog/proto/http-api'
+import type { Replica } from '@stratalog/proto/http-api'
 import { applyAtOnce } from '../actions/change-failure.tsx'
-import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-actions.tsx'
+import { openDeleteRecords, openMove, openTransfer, type PartitionProps } from '../actions/partition-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
-import { SectionHead, Time } from '../parts/basics.tsx'
+import { SectionHead, Since } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { Section } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
+import { column, ReplicaTable, type TableColumn } from '../parts/table.tsx'
 import { LeaderHistory, ReplicaEnds, Segments } from '../plots/log-plots.tsx'
+import type { TopicTabProps } from './topic-tab.ts'
 
-/** `kind` holds CSS classes: `num` formats a column of numbers, and `p2` and `p3` hide a column on narrow screens. */
-const COLUMNS = [
-  { name: 'Broker' },
-  { name: 'Role' },
-  { name: 'End offset', kind: 'num' },
-  { name: 'On disk to', kind: 'num p2' },
-  { name: 'Lag', kind: 'num' },
-  { name: 'Generation', kind: 'num p3' },
-]
-
-interface PartitionProps {
-  readonly topic: string
-  readonly details: PartitionDetails
-}
-
-export function PartitionPage({
-  topic,
-  partition,
-  topicInfo,
-}: {
-  readonly topic: string
-  readonly partition: number
-  readonly topicInfo: Topic | null
-}) {
+export function PartitionPage({ topic, partition, topicInfo }: TopicTabProps & { readonly partition: number }) {
   const source = useSource(`partition ${topic} ${partition}`, () => callApi('describePartition', { topic, partition }))
   const lastPartition = (topicInfo?.partitionCount ?? partition + 1) - 1
   return (
@@ -62,7 +41,7 @@ function sortReplicas(replicas: readonly Replica[]): Replica[] {
   return replicas.toSorted((a, b) => rank(a) - rank(b))
 }
 
-function Details({ topic, details: response, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
+function Details({ topic, details: response, topicInfo }: PartitionProps & TopicTabProps) {
   const details = { ...response, replicas: sortReplicas(response.replicas) }
   const { leaders, segments, segmentCount } = details
   return (
@@ -71,7 +50,7 @@ function Details({ topic, details: response, topicInfo }: PartitionProps & { rea
       <TiersNote details={details} />
       <SectionHead title="Replicas" />
       <ReplicaEnds details={details} />
-      <ReplicaTable details={details} />
+      <Replicas details={details} />
       {leaders.length > 0 && (
         <>
           <SectionHead title="Leaders so far" />
@@ -98,9 +77,7 @@ function Details({ topic, details: response, topicInfo }: PartitionProps & { rea
 
 function PartitionStatus({
   details: { leaderId, leaders, replicas, targetReplicas },
-}: {
-  readonly details: PartitionDetails
-}) {
+}: Pick<PartitionProps, 'details'>) {
   const sinceAtMs = leaders.at(-1)?.sinceAtMs ?? null
   const inSync = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive)
   const inSyncCount = inSync.length
@@ -118,13 +95,7 @@ function PartitionStatus({
       ) : (
         <>
           Led by <a href={brokerPageUrl(leaderId)}>broker {leaderId}</a>
-          {sinceAtMs !== null && (
-            <>
-              {' '}
-              since <Time atMs={sinceAtMs} />
-            </>
-          )}
-          .{' '}
+          <Since atMs={sinceAtMs} />.{' '}
         </>
       )}
       {replicas.some(({ role }) => role === 'unknown') ? 'The state of its replicas is unknown.' : inSyncText}
@@ -142,58 +113,40 @@ function TiersNote({ details: { logStartOffset, tiers } }: Pick<PartitionProps, 
   return <p class="sum">Offsets below {integerOrUnknown(tiers.localStartOffset)} are only in the bucket.</p>
 }
 
-function ReplicaTable({
-  details: { replicas, standbys = [], flushedEndOffsets },
-}: {
-  readonly details: PartitionDetails
-}) {
-  const rows = [...replicas, ...standbys.map((replica) => ({ ...replica, role: 'standby' }))]
-  return (
-    <Table label="Replicas" columns={COLUMNS}>
-      {rows.map(({ brokerId, role, isLive, logEndOffset, lagOffsets, generation }) => (
-        <tr key={brokerId} class={isLive ? '' : 'warn'}>
-          <td>
-            <a href={brokerPageUrl(brokerId)}>{brokerId}</a>
-          </td>
-          <td>
-            {role}
-            {!isLive && <span class="p2">, unreachable</span>}
-          </td>
-          <td class="num">{integerOrUnknown(logEndOffset)}</td>
-          <td class="num p2">{integerOrUnknown(flushedEndOffsets[brokerId])}</td>
-          <td class="num">{integerOrUnknown(lagOffsets)}</td>
-          <td class="num p3">{generation}</td>
-        </tr>
-      ))}
-    </Table>
-  )
+function Replicas({ details: { replicas, standbys = [], flushedEndOffsets } }: Pick<PartitionProps, 'details'>) {
+  const columns: readonly TableColumn<Replica>[] = [
+    column('Broker', '', ({ brokerId }) => <a href={brokerPageUrl(brokerId)}>{brokerId}</a>),
+    column('Role', '', (replica) => (
+      <>
+        {standbys.includes(replica) ? 'standby' : replica.role}
+        {!replica.isLive && <span class="p2">, unreachable</span>}
+      </>
+    )),
+    column('End offset', 'num', ({ logEndOffset }) => integerOrUnknown(logEndOffset)),
+    column('On disk to', 'num p2', ({ brokerId }) => integerOrUnknown(flushedEndOffsets[brokerId])),
+    column('Lag', 'num', ({ lagOffsets }) => integerOrUnknown(lagOffsets)),
+    column('Generation', 'num p3', ({ generation }) => generation),
+  ]
+  return <ReplicaTable label="Replicas" columns={columns} items={[...replicas, ...standbys]} />
 }
 
-function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
+function Buttons({ topic, details, topicInfo }: PartitionProps & TopicTabProps) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null
   const cancelMove = (): Promise<void> => applyAtOnce('Cancel the move', callApi('cancelMove', { topic, partition }))
   return (
     <p class="buttons">
       {mayAlterCluster() && replicas.length > 1 && (
-        <button type="button" onClick={() => openTransfer({ topic, details })}>
-          Transfer leadership…
-        </button>
+        <Button text="Transfer leadership…" onClick={() => openTransfer({ topic, details })} />
       )}
       {mayAlterCluster() &&
         (isMoving ? (
-          <button type="button" onClick={cancelMove}>
-            Cancel the move
-          </button>
+          <Button text="Cancel the move" onClick={cancelMove} />
         ) : (
-          <button type="button" onClick={() => openMove({ topic, details })}>
-            Move replicas…
-          </button>
+          <Button text="Move replicas…" onClick={() => openMove({ topic, details })} />
         ))}
       {mayDoOnTopic(topicInfo, 'delete') && (
-        <button type="button" class="danger" onClick={() => openDeleteRecords({ topic, details })}>
-          Delete records…
-        </button>
+        <Button text="Delete records…" class="danger" onClick={() => openDeleteRecords({ topic, details })} />
       )}
     </p>
   )

@@ -1,5 +1,4 @@
 /** Records as rows: their JSON fields as columns, or their values as text. */
-
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'
@@ -11,17 +10,11 @@ import { printableText } from '../format/printable-text.ts'
 import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl, replaceQuery, route, withCurrentQuery } from '../frame/router.ts'
+import { QuietButton } from '../parts/controls.tsx'
 import { allColumnsOf, type Column, columnsOf } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { csvOf, jsonLinesOf } from '../records/record-files.ts'
 import type { RecordPosition } from '../records/record-position.ts'
-
-interface RecordToolsProps {
-  readonly topic: string
-  readonly records: readonly ApiRecord[]
-  readonly allColumns: readonly Column[]
-  readonly columns: readonly Column[]
-}
 
 /** Cell texts are cut to this length, which is more than fits into a row. */
 const TEXT_LENGTH_MAX = 400
@@ -42,7 +35,13 @@ export interface RecordTableProps {
   readonly isLive: boolean
 }
 
-export function RecordTable({ topic, records, isText, openPosition, isLive }: RecordTableProps) {
+interface PartProps extends RecordTableProps {
+  /** The columns that are shown. */
+  readonly columns: readonly Column[]
+}
+
+export function RecordTable(props: RecordTableProps) {
+  const { records, isText } = props
   const [automatic, allColumns] = useMemo(() => {
     const sample = isText ? [] : records.map(recordFields)
     return [columnsOf(sample), allColumnsOf(sample)]
@@ -51,19 +50,14 @@ export function RecordTable({ topic, records, isText, openPosition, isLive }: Re
   const columns = chosen ?? automatic
   return (
     <>
-      <RecordTools topic={topic} records={records} allColumns={allColumns} columns={columns} />
-      <RecordRows topic={topic} records={records} openPosition={openPosition} isLive={isLive} columns={columns} />
+      <RecordTools {...props} allColumns={allColumns} columns={columns} />
+      <RecordRows {...props} columns={columns} />
     </>
   )
 }
 
-function RecordRows({
-  topic,
-  records,
-  openPosition,
-  isLive,
-  columns,
-}: Omit<RecordTableProps, 'isText'> & { readonly columns: readonly Column[] }) {
+function RecordRows(props: PartProps) {
+  const { topic, records, columns } = props
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
     <section class="scroll" tabIndex={0} aria-label="Records">
@@ -99,14 +93,7 @@ function RecordRows({
         </thead>
         <tbody>
           {records.map((record) => (
-            <RecordRow
-              key={`${record.partition}@${record.offset}`}
-              topic={topic}
-              record={record}
-              columns={columns}
-              isOpen={record.partition === openPosition?.partition && record.offset === openPosition.offset}
-              isNew={isLive}
-            />
+            <RecordRow key={`${record.partition}@${record.offset}`} {...props} record={record} />
           ))}
         </tbody>
       </table>
@@ -118,27 +105,16 @@ function fieldClass(kind: Column['kind'], index: number): string {
   return `${kind === 'number' ? 'num ' : ''}${chosenPaths() === null ? FIELD_CLASSES[index] : 'field'}`
 }
 
-function RecordRow({
-  topic,
-  record,
-  columns,
-  isOpen,
-  isNew,
-}: {
-  readonly topic: string
-  readonly record: ApiRecord
-  readonly columns: readonly Column[]
-  readonly isOpen: boolean
-  readonly isNew: boolean
-}) {
+function RecordRow({ topic, record, columns, openPosition, isLive }: PartProps & { readonly record: ApiRecord }) {
   const { partition, offset, timestamp } = record
+  const isOpen = partition === openPosition?.partition && offset === openPosition.offset
   const recordUrl = withCurrentQuery(recordPageUrl(topic, partition, offset))
   const fields = columns.length === 0 ? null : recordFields(record)
   const openRecord = (event: MouseEvent): void => {
     if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(recordUrl)
   }
   return (
-    <tr class={`${isOpen ? 'open' : ''} ${isNew ? 'new' : ''}`} onClick={openRecord}>
+    <tr class={`${isOpen ? 'open' : ''} ${isLive ? 'new' : ''}`} onClick={openRecord}>
       <td
         class="num"
         title={
@@ -194,7 +170,7 @@ function chosenPaths(): readonly string[] | null {
 }
 
 /** Lets the user choose the columns of a list of records, and download the list. */
-function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) {
+function RecordTools({ topic, records, allColumns, columns }: PartProps & { readonly allColumns: readonly Column[] }) {
   const shown = columns.map(({ path }) => path)
   const toggle = (path: string): void => {
     const paths = shown.includes(path) ? shown.filter((each) => each !== path) : [...shown, path]
@@ -214,15 +190,12 @@ function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) 
         </details>
       )}
       {(['jsonl', 'csv'] as const).map((format) => (
-        <button
+        <QuietButton
           key={format}
-          type="button"
-          class="quiet"
+          text={format === 'csv' ? 'As CSV' : `Download the ${counted(records.length, 'listed record')}`}
           disabled={records.length === 0}
           onClick={() => applyAtOnce('The download has failed', download(topic, records, format))}
-        >
-          {format === 'csv' ? 'As CSV' : `Download the ${counted(records.length, 'listed record')}`}
-        </button>
+        />
       ))}
     </div>
   )

@@ -4,15 +4,17 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
+import type { Parameters } from '../api/operations.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerText, percent } from '../format/numbers.ts'
-import { dayText, isSameDay, minuteText, shortTime } from '../format/times.ts'
+import { dayText, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { route as address, replaceQuery, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
+import { Button, QuietButton, SearchInput, Select } from '../parts/controls.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section, toSentence } from '../parts/section.tsx'
-import { CliCommand } from '../parts/shell.tsx'
+import { FirstStep } from '../parts/shell.tsx'
 import { axisTimes } from '../plots/scale.ts'
 import { useWidth } from '../plots/use-width.ts'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
@@ -56,16 +58,12 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
     <div class={openPosition === null ? '' : 'split'}>
       <div class="list">
         <div class="tools">
-          <input
-            id="filter"
-            type="search"
+          <SearchInput
             class="grow"
             aria-label="Filter records"
             placeholder="Filter: text, key=…, amount>500"
-            spellcheck={false}
-            autocomplete="off"
             value={filterText()}
-            onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
+            onInput={(q) => replaceQuery({ q })}
           />
           <StartPositionMenu topic={topic} partition={partition} />
           <PartitionMenu count={partitionCount ?? 1} partition={partition} />
@@ -95,22 +93,14 @@ function hasSearch(): boolean {
 }
 
 function PartitionMenu({ count, partition }: { readonly count: number; readonly partition: number | null }) {
+  const partitions = Array.from({ length: count }, (_, index) => [String(index), `Partition ${index}`] as const)
   return (
-    <select
+    <Select<string>
       aria-label="Partition"
-      value={partition ?? ''}
-      onChange={(event) => {
-        const { value } = event.currentTarget
-        replaceQuery({ q: withPartition(filterText(), value === '' ? null : Number(value)) })
-      }}
-    >
-      <option value="">All partitions</option>
-      {Array.from({ length: count }, (_, index) => (
-        <option key={index} value={index}>
-          Partition {index}
-        </option>
-      ))}
-    </select>
+      choices={[['', 'All partitions'], ...partitions]}
+      value={String(partition ?? '')}
+      onChoose={(value) => replaceQuery({ q: withPartition(filterText(), value === '' ? null : Number(value)) })}
+    />
   )
 }
 
@@ -148,7 +138,10 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
     const timer = setInterval(search.restart, EMPTY_POLL_MS)
     return () => clearInterval(timer)
   }, [isEmpty])
-  if (isEmpty) return <NoRecords topic={topic} />
+  if (isEmpty) {
+    const text = 'No records yet. This command writes one record per line of input:'
+    return <FirstStep text={text} words={['produce', [topic]]} />
+  }
   const showOlder = (): void => {
     replaceQuery({ more: 'true' })
     search.loadMore()
@@ -176,9 +169,7 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
       )}
       {filter === '' && (records.length > 0 || error !== null) && !isComplete && (
         <p class="more">
-          <button type="button" onClick={showOlder} disabled={isRunning}>
-            {error === null ? 'Show older records' : 'Try again'}
-          </button>
+          <Button text={error === null ? 'Show older records' : 'Try again'} onClick={showOlder} disabled={isRunning} />
         </p>
       )}
     </>
@@ -203,26 +194,9 @@ function SearchText({ search, isLimited }: { readonly search: Search; readonly i
       {counted(searchedCount, 'record')}
       {!isComplete && searchedBackToMs !== null && ` back to ${shortTime(searchedBackToMs, currentTime(), zone.value)}`}
       {'. '}
-      {isRunning && (
-        <button type="button" class="quiet" onClick={search.stop}>
-          Stop
-        </button>
-      )}
-      {!isRunning && !isComplete && (
-        <button type="button" class="quiet" onClick={search.loadMore}>
-          Search further back
-        </button>
-      )}
+      {isRunning && <QuietButton text="Stop" onClick={search.stop} />}
+      {!isRunning && !isComplete && <QuietButton text="Search further back" onClick={search.loadMore} />}
     </>
-  )
-}
-
-function NoRecords({ topic }: { readonly topic: string }) {
-  return (
-    <div class="empty">
-      <p>No records yet. This command writes one record per line of input:</p>
-      <CliCommand words={['produce', [topic]]} />
-    </div>
   )
 }
 
@@ -253,18 +227,11 @@ function NeighbourList({ topic, isTextView, openPosition }: ListProps) {
   )
 }
 
-interface ReadRange {
-  readonly topic: string
-  readonly partition: number
-  readonly from: string
-  readonly limit: number
-}
-
 /** Reads from offset `from`. If that fails, as when retention has deleted the offset, reads from the log start. */
-async function readFromOffsetOrStart({ topic, partition, from, limit }: ReadRange): Promise<readonly ApiRecord[]> {
-  const first = await callApi('readRecords', { topic, partition, from, limit, decode: 'text' }).catch(() => null)
+async function readFromOffsetOrStart(range: Parameters<'readRecords'>): Promise<readonly ApiRecord[]> {
+  const first = await callApi('readRecords', { ...range, decode: 'text' }).catch(() => null)
   if (first !== null) return first.records
-  return (await callApi('readRecords', { topic, partition, from: 'earliest', limit, decode: 'text' })).records
+  return (await callApi('readRecords', { ...range, from: 'earliest', decode: 'text' })).records
 }
 
 function LiveList({ topic, isTextView, openPosition }: ListProps) {
@@ -279,7 +246,6 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
   const { records, waitingCount, share, hasGap, isConnected, error, resume } = useLiveRecords(
     topic,
     filterText(),
-    true,
     isUserReading,
   )
   const isPaused = waitingCount > 0
@@ -288,16 +254,13 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
       <ListHead isTextView={isTextView}>
         {isPaused && 'Paused. '}
         {isPaused && (
-          <button
-            type="button"
-            class="quiet"
+          <QuietButton
+            text={`${counted(waitingCount, 'new record')}: resume`}
             onClick={() => {
               scrollTo(0, 0)
               resume()
             }}
-          >
-            {counted(waitingCount, 'new record')}: resume
-          </button>
+          />
         )}
         {!isPaused && error === null && !isConnected && 'Connecting. Records written meanwhile are not shown here.'}
         {!isPaused && error === null && isConnected && (
@@ -369,7 +332,7 @@ function ActivityHistogram({ topic }: { readonly topic: string }) {
               <AxisLabels startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
             ) : (
               <text class="name" x={Math.min(hoveredIndex * barWidth, width - 170)} y={HEIGHT - 2}>
-                {`${integerText(counts[hoveredIndex]!)} until ${timeText(bucketEndMs(hoveredIndex), activity!.endAtMs)}`}
+                {`${integerText(counts[hoveredIndex]!)} until ${shortTime(bucketEndMs(hoveredIndex), activity!.endAtMs, zone.value)}`}
               </text>
             )}
           </svg>
@@ -377,11 +340,6 @@ function ActivityHistogram({ topic }: { readonly topic: string }) {
       </div>
     </figure>
   )
-}
-
-function timeText(atMs: number, nowMs: number): string {
-  const time = minuteText(atMs, zone.value)
-  return isSameDay(atMs, nowMs, zone.value) ? time : `${dayText(atMs, nowMs, zone.value)} ${time}`
 }
 
 function AxisLabels({
@@ -402,7 +360,7 @@ function AxisLabels({
     <>
       {(times.length === 0 ? [startAtMs] : times).map((atMs) => (
         <text key={atMs} x={x(atMs)} y={HEIGHT - 2}>
-          {showsDatesOnly ? dayText(atMs, endAtMs, zone.value) : timeText(atMs, endAtMs)}
+          {(showsDatesOnly ? dayText : shortTime)(atMs, endAtMs, zone.value)}
         </text>
       ))}
     </>

@@ -1,20 +1,31 @@
 /** Shows the sites and the lag of the standby, with a button that switches the active site. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { PartitionStandby, Site, SiteStatus, StandbyLag } from '@stratalog/proto/http-api'
-import { Action } from '../actions/action.tsx'
+import { openConfirmation } from '../actions/action.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown } from '../format/numbers.ts'
-import { openDialog } from '../frame/dialog.tsx'
 import { topicPageUrl } from '../frame/router.ts'
 import { SectionHead } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
+import { column, Table, type TableColumn } from '../parts/table.tsx'
 
-const SITE_COLUMNS = [{ name: 'Site' }, { name: 'Role' }, { name: 'Brokers' }, { name: 'Unreachable' }]
-const LAG_COLUMNS = [{ name: 'Partition' }, { name: 'Standby broker' }, { name: 'State' }, { name: 'Lag', kind: 'num' }]
+const SITE_COLUMNS: readonly TableColumn<Site>[] = [
+  column('Site', '', ({ name }) => name),
+  column('Role', '', ({ isActive }) => (isActive ? 'active' : 'standby')),
+  column('Brokers', '', ({ brokerIds }) => brokerIds.join(', ')),
+  column('Unreachable', '', ({ unreachableBrokerIds }) => unreachableBrokerIds.join(', ') || 'none'),
+]
+const LAG_COLUMNS: readonly TableColumn<PartitionStandby>[] = [
+  column('Partition', '', ({ topic, partition }) => (
+    <a href={topicPageUrl(topic, 'partitions', partition)}>{`${topic}-${partition}`}</a>
+  )),
+  column('Standby broker', '', ({ brokerId }) => integerOrUnknown(brokerId)),
+  column('State', '', ({ state }) => state),
+  column('Lag', 'num', lagText),
+]
 
 export function SitesSection() {
   const source = useSource('sites', () => callApi('describeSites', {}))
@@ -36,50 +47,27 @@ function Status({ status: { sites, standby, switch: progress } }: { readonly sta
           Switching to site {progress.to}. {toSentence(progress.obstacle)} {toSentence(progress.hint ?? '')}
         </p>
       )}
-      <SiteTable sites={sites} />
-      {standby !== null && standby.worstPartitions.length > 0 && <LagTable partitions={standby.worstPartitions} />}
+      <Table
+        label="Sites"
+        columns={SITE_COLUMNS}
+        items={sites}
+        toneOf={({ unreachableBrokerIds }) => (unreachableBrokerIds.length > 0 ? 'warn' : '')}
+      />
+      {standby !== null && standby.worstPartitions.length > 0 && (
+        <Table
+          label="Partitions with the highest standby lag"
+          columns={LAG_COLUMNS}
+          items={standby.worstPartitions}
+          keyOf={({ topic, partition }) => `${topic} ${partition}`}
+          toneOf={({ state }) => (state === 'replicating' ? '' : 'warn')}
+        />
+      )}
       {other !== undefined && mayAlterCluster() && (
         <p class="buttons">
-          <button type="button" onClick={() => openSwitch(other.name)}>
-            Switch to site {other.name}…
-          </button>
+          <Button text={`Switch to site ${other.name}…`} onClick={() => openSwitch(other.name)} />
         </p>
       )}
     </>
-  )
-}
-
-function SiteTable({ sites }: { readonly sites: readonly Site[] }) {
-  return (
-    <Table label="Sites" columns={SITE_COLUMNS}>
-      {sites.map(({ name, isActive, brokerIds, unreachableBrokerIds }) => (
-        <tr key={name} class={unreachableBrokerIds.length > 0 ? 'warn' : ''}>
-          <td>{name}</td>
-          <td>{isActive ? 'active' : 'standby'}</td>
-          <td>{brokerIds.join(', ')}</td>
-          <td>{unreachableBrokerIds.join(', ') || 'none'}</td>
-        </tr>
-      ))}
-    </Table>
-  )
-}
-
-function LagTable({ partitions }: { readonly partitions: readonly PartitionStandby[] }) {
-  return (
-    <Table label="Partitions with the highest standby lag" columns={LAG_COLUMNS}>
-      {partitions.map((each) => (
-        <tr key={`${each.topic} ${each.partition}`} class={each.state === 'replicating' ? '' : 'warn'}>
-          <td>
-            <a href={topicPageUrl(each.topic, 'partitions', each.partition)}>
-              {each.topic}-{each.partition}
-            </a>
-          </td>
-          <td>{integerOrUnknown(each.brokerId)}</td>
-          <td>{each.state}</td>
-          <td class="num">{lagText(each)}</td>
-        </tr>
-      ))}
-    </Table>
   )
 }
 
@@ -97,13 +85,10 @@ function lagText({ lagMs, lagBytes }: StandbyLag | PartitionStandby): string {
 
 function openSwitch(site: string): void {
   const text = `All leaders and controllers move to site ${site}, so clients must be able to reach it. No record is lost.`
-  openDialog(`Switch to site ${site}`, () => (
-    <Action
-      previewKey=""
-      preview={async () => ({ text, confirm: site })}
-      cliArgs={['site', 'switch', site]}
-      submitLabel="Switch"
-      onSubmit={() => callApi('switchSite', {}, { site })}
-    />
-  ))
+  openConfirmation(`Switch to site ${site}`, {
+    preview: { text, confirm: site },
+    cliArgs: ['site', 'switch', site],
+    submitLabel: 'Switch',
+    onSubmit: () => callApi('switchSite', {}, { site }),
+  })
 }

@@ -5,16 +5,16 @@ import { useSource } from '../api/source.ts'
 import { integerOrUnknown } from '../format/numbers.ts'
 import { Bytes, Warnings } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
+import { column, Table, type TableColumn } from '../parts/table.tsx'
 
 /** `kind` holds CSS classes: `num` aligns right, and `p2` marks columns that narrow pages hide. */
-const COLUMNS = [
-  { name: 'Partition', kind: 'num' },
-  { name: 'Log start', kind: 'num p2' },
-  { name: 'Local start', kind: 'num p2' },
-  { name: 'Remote end', kind: 'num p2' },
-  { name: 'In bucket', kind: 'num' },
-  { name: 'Pending', kind: 'num' },
+const COLUMNS: readonly TableColumn<TieredPartition>[] = [
+  column('Partition', 'num', ({ partition }) => partition),
+  column('Log start', 'num p2', ({ status }) => integerOrUnknown(status?.logStartOffset)),
+  column('Local start', 'num p2', ({ status }) => integerOrUnknown(status?.localStartOffset)),
+  column('Remote end', 'num p2', ({ status }) => integerOrUnknown(status?.remoteEndOffset)),
+  column('In bucket', 'num', ({ status }) => <Bytes value={status?.remoteBytes} />),
+  column('Pending', 'num', ({ status }) => <Bytes value={status?.pendingBytes} />),
 ]
 /** An outage affects all partitions alike, so further problems only mark their rows. */
 const PROBLEMS_MAX = 5
@@ -26,11 +26,12 @@ export function TopicTiers({ topic }: { readonly topic: string }) {
       {({ partitions }) => (
         <>
           <Warnings texts={partitions.flatMap(problemsOf).slice(0, PROBLEMS_MAX)} />
-          <Table label={`Tiered storage of ${topic}`} columns={COLUMNS}>
-            {partitions.map((each) => (
-              <PartitionRow key={each.partition} tiered={each} />
-            ))}
-          </Table>
+          <Table
+            label={`Tiered storage of ${topic}`}
+            columns={COLUMNS}
+            items={partitions}
+            toneOf={({ problems }) => (problems.length > 0 ? 'warn' : '')}
+          />
         </>
       )}
     </Section>
@@ -39,22 +40,4 @@ export function TopicTiers({ topic }: { readonly topic: string }) {
 
 function problemsOf({ partition, problems }: TieredPartition): string[] {
   return problems.map((text) => `Partition ${partition}: ${text}`)
-}
-
-function PartitionRow({ tiered: { partition, status, problems } }: { readonly tiered: TieredPartition }) {
-  const cells = [
-    partition,
-    ...[status?.logStartOffset, status?.localStartOffset, status?.remoteEndOffset].map(integerOrUnknown),
-    <Bytes key="remote" value={status?.remoteBytes} />,
-    <Bytes key="pending" value={status?.pendingBytes} />,
-  ]
-  return (
-    <tr class={problems.length > 0 ? 'warn' : ''}>
-      {COLUMNS.map(({ name, kind }, index) => (
-        <td key={name} class={kind}>
-          {cells[index]}
-        </td>
-      ))}
-    </tr>
-  )
 }

@@ -1,5 +1,4 @@
 /** The page of a topic: a summary, and tabs for its records, keys, partitions, consumer groups, schemas and settings. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Partition, Topic } from '@stratalog/proto/http-api'
 import { openUndeleteTopic } from '../actions/deletion-actions.tsx'
@@ -14,26 +13,15 @@ import { openDialog } from '../frame/dialog.tsx'
 import { Lazy, LazyRecords, LazySchemas, LazyTabs } from '../frame/lazy.tsx'
 import { brokerPageUrl, pageUrl, queuePageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
 import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
-import { CliCommand } from '../parts/shell.tsx'
-import { Table } from '../parts/table.tsx'
+import { FirstStep } from '../parts/shell.tsx'
+import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 import { GroupList } from './group-list.tsx'
-
-/** `kind` holds CSS classes: `num` aligns right, and `p2` and `p3` mark columns that narrow pages hide. */
-const COLUMNS = [
-  { name: 'Partition', kind: 'num' },
-  { name: 'Leader', kind: 'num' },
-  { name: 'Replicas' },
-  { name: 'Start offset', kind: 'num p2' },
-  { name: 'End offset', kind: 'num' },
-  { name: 'Records', kind: 'num p2' },
-  { name: <span class="sr">Records as a bar</span>, kind: 'p3' },
-  { name: 'On disk', kind: 'num p3' },
-  { name: 'Write rate', kind: 'num p3' },
-]
+import type { TopicTabProps } from './topic-tab.ts'
 
 const TABS = [
   ['', 'Records'],
@@ -45,16 +33,14 @@ const TABS = [
   ['settings', 'Settings'],
 ] as const
 
-export function TopicPage({
-  name,
-  tab,
-  item,
-}: {
+interface PageProps {
   readonly name: string
   readonly tab: string
   /** The path segment after the tab: a record position (`PARTITION@OFFSET`) or a partition number. */
   readonly item: string | null
-}) {
+}
+
+export function TopicPage({ name, tab, item }: PageProps) {
   const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))
   const topic = source.data.value
   const error = source.error.value
@@ -66,9 +52,7 @@ export function TopicPage({
         {topic !== null && <TopicSummary topic={topic} />}
         <span class="grow" />
         {topic?.isInternal === false && mayDoOnTopic(topic, 'write') && (
-          <button type="button" onClick={() => openProduceRecord(topic)}>
-            Produce record…
-          </button>
+          <Button text="Produce record…" onClick={() => openProduceRecord(topic)} />
         )}
       </PageHead>
       {error !== null && topic === null ? (
@@ -141,17 +125,7 @@ function QueueLink({ name }: { readonly name: string }) {
   return <a href={queuePageUrl(queue, queue, queue === name ? '' : 'dead')}>Open the queue</a>
 }
 
-function Tab({
-  name,
-  tab,
-  item,
-  topic,
-}: {
-  readonly name: string
-  readonly tab: string
-  readonly item: string | null
-  readonly topic: Topic | null
-}) {
+function Tab({ name, tab, item, topic }: PageProps & { readonly topic: Topic | null }) {
   switch (tab) {
     case '': {
       const position = item === null ? null : parseRecordPosition(item)
@@ -204,33 +178,27 @@ function TopicGroups({ topic }: { readonly topic: string }) {
 
 function NoGroups({ topic }: { readonly topic: string }) {
   if (!seesAllGroups()) return <NoneVisible items="consumer groups" resource="group" />
-  return (
-    <div class="empty">
-      <p>No consumer group has read this topic yet. Start one with:</p>
-      <CliCommand words={['consume', [topic], '--group', 'NAME']} />
-    </div>
-  )
+  const words = ['consume', [topic], '--group', 'NAME']
+  return <FirstStep text="No consumer group has read this topic yet. Start one with:" words={words} />
 }
 
 /** The partitions of a topic: leaders, replicas, and which are under-replicated. */
-function Partitions({ topic, topicInfo }: { readonly topic: string; readonly topicInfo: Topic | null }) {
+function Partitions({ topic, topicInfo }: TopicTabProps) {
   const source = useSource(`partitions ${topic}`, () => callApi('listPartitions', { topic }))
   return (
     <Section source={source} rows={6}>
-      {({ partitions }) => {
-        const largestCount = Math.max(1, ...partitions.map((each) => estimatedRecordCount(each) ?? 0))
-        return (
-          <>
-            <HealthNotice partitions={partitions} />
-            <Table label={`Partitions of ${topic}`} columns={COLUMNS}>
-              {partitions.map((each) => (
-                <PartitionRow key={each.partition} topic={topic} partition={each} largestCount={largestCount} />
-              ))}
-            </Table>
-            {topicInfo !== null && <Buttons topic={topicInfo} />}
-          </>
-        )
-      }}
+      {({ partitions }) => (
+        <>
+          <HealthNotice partitions={partitions} />
+          <Table
+            label={`Partitions of ${topic}`}
+            columns={partitionColumns(topic, partitions)}
+            items={partitions}
+            toneOf={toneOf}
+          />
+          {topicInfo !== null && <Buttons topic={topicInfo} />}
+        </>
+      )}
     </Section>
   )
 }
@@ -238,15 +206,9 @@ function Partitions({ topic, topicInfo }: { readonly topic: string; readonly top
 function Buttons({ topic }: { readonly topic: Topic }) {
   return (
     <p class="buttons">
-      {mayDoOnTopic(topic, 'alter') && (
-        <button type="button" onClick={() => openAddPartitions(topic)}>
-          Add partitions…
-        </button>
-      )}
+      {mayDoOnTopic(topic, 'alter') && <Button text="Add partitions…" onClick={() => openAddPartitions(topic)} />}
       {mayAlterCluster() && (
-        <button type="button" onClick={() => openChangeReplicationFactor(topic)}>
-          Change replication factor…
-        </button>
+        <Button text="Change replication factor…" onClick={() => openChangeReplicationFactor(topic)} />
       )}
     </p>
   )
@@ -291,59 +253,45 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
   )
 }
 
-function PartitionRow({
-  topic,
-  partition: each,
-  largestCount,
-}: {
-  readonly topic: string
-  readonly partition: Partition
-  readonly largestCount: number
-}) {
-  const { partition, leaderId, replicas, problems, targetReplicas } = each
-  const count = estimatedRecordCount(each)
+function partitionColumns(topic: string, partitions: readonly Partition[]): TableColumn<Partition>[] {
+  const largestCount = Math.max(1, ...partitions.map((each) => estimatedRecordCount(each) ?? 0))
+  return [
+    column('Partition', 'num', ({ partition }) => (
+      <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
+    )),
+    column('Leader', 'num', ({ leaderId }) => leaderId ?? UNKNOWN),
+    column('Replicas', '', replicasCell),
+    column('Start offset', 'num p2', ({ logStartOffset }) => integerOrUnknown(logStartOffset)),
+    column('End offset', 'num', ({ endOffset }) => integerOrUnknown(endOffset)),
+    column('Records', 'num p2', (partition) => integerOrUnknown(estimatedRecordCount(partition))),
+    column(hidden('Records as a bar'), 'p3', (partition) => {
+      const count = estimatedRecordCount(partition)
+      return count !== null && <FractionBar fraction={count / largestCount} />
+    }),
+    column('On disk', 'num p3', ({ logBytes }) => <Bytes value={logBytes} />),
+    column('Write rate', 'num p3', ({ recordsInPerSecond }) => <PerSecond value={recordsInPerSecond} />),
+  ]
+}
+
+function toneOf({ problems }: Partition): string {
+  if (problems.includes('leaderless')) return 'bad'
+  return problems.includes('damaged') || problems.includes('disk-full') ? 'warn' : ''
+}
+
+function replicasCell({ replicas, targetReplicas }: Partition) {
   const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
-  const tone = problems.includes('leaderless')
-    ? 'bad'
-    : problems.includes('damaged') || problems.includes('disk-full')
-      ? 'warn'
-      : ''
+  const note = (text: string) => <span class="dim p2">{`  ${text}`}</span>
   return (
-    <tr class={tone}>
-      <td class="num">
-        <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
-      </td>
-      <td class="num">{leaderId ?? UNKNOWN}</td>
-      <td>
-        {replicas.map(({ brokerId, isLive }, index) => (
-          <span key={brokerId}>
-            {index > 0 && ', '}
-            <span class={isLive ? '' : 'gone'}>{brokerId}</span>
-          </span>
-        ))}
-        {inSyncCount < replicas.length && (
-          <span class="dim p2">
-            {'  '}
-            {inSyncCount} of {replicas.length} in sync
-          </span>
-        )}
-        {targetReplicas !== null && targetReplicas.length > 0 && (
-          <span class="dim p2">
-            {'  '}moving to {targetReplicas.join(', ')}
-          </span>
-        )}
-      </td>
-      <td class="num p2">{integerOrUnknown(each.logStartOffset)}</td>
-      <td class="num">{integerOrUnknown(each.endOffset)}</td>
-      <td class="num p2">{integerOrUnknown(count)}</td>
-      <td class="p3">{count !== null && <FractionBar fraction={count / largestCount} />}</td>
-      <td class="num p3">
-        <Bytes value={each.logBytes} />
-      </td>
-      <td class="num p3">
-        <PerSecond value={each.recordsInPerSecond} />
-      </td>
-    </tr>
+    <>
+      {replicas.map(({ brokerId, isLive }, index) => (
+        <span key={brokerId}>
+          {index > 0 && ', '}
+          <span class={isLive ? '' : 'gone'}>{brokerId}</span>
+        </span>
+      ))}
+      {inSyncCount < replicas.length && note(`${inSyncCount} of ${replicas.length} in sync`)}
+      {targetReplicas !== null && targetReplicas.length > 0 && note(`moving to ${targetReplicas.join(', ')}`)}
+    </>
   )
 }
 
@@ -355,9 +303,7 @@ function MissingTopic({ name, error }: { readonly name: string; readonly error: 
     <p class="sum">
       This topic was deleted, and its records can still be brought back.{' '}
       {allowsChanges() && deleted.rights.includes('delete') && (
-        <button type="button" onClick={() => openUndeleteTopic(deleted)}>
-          Undelete…
-        </button>
+        <Button text="Undelete…" onClick={() => openUndeleteTopic(deleted)} />
       )}
     </p>
   )

@@ -1,5 +1,4 @@
 /** The page that lists topics with their write rate, size and consumer lag. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { DeletedTopic, Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
@@ -12,34 +11,25 @@ import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, Choice, PageHead, PerSecond, SeverityMark, Time } from '../parts/basics.tsx'
-import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
+import { Button, QuietButton } from '../parts/controls.tsx'
+import { FilterInput, filterText, matcher, NoMatch } from '../parts/filter-input.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
-import { Table } from '../parts/table.tsx'
-import { VirtualTable } from '../parts/virtual-table.tsx'
+import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
+import { VirtualTable, type VirtualTableColumn } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 import { isListedByBucket, listedBytes, parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
-const DELETED_COLUMNS = [
-  { name: 'Topic' },
-  { name: 'Partitions', kind: 'num p2' },
-  { name: 'Deleted', kind: 'num' },
-  { name: 'Expires', kind: 'num p2' },
-  { name: <span class="sr">Change</span> },
+const DELETED_COLUMNS: readonly TableColumn<DeletedTopic>[] = [
+  column('Topic', '', ({ name }) => name),
+  column('Partitions', 'num p2', ({ partitionCount }) => integerText(partitionCount)),
+  column('Deleted', 'num', ({ deletedAtMs }) => <Time atMs={deletedAtMs} />),
+  column('Expires', 'num p2', ({ expiresAtMs }) => <Time atMs={expiresAtMs} />),
+  column(hidden('Change'), 'num', (topic) => <DeletedTopicButtons topic={topic} />),
 ]
 const SHOWN_MAX = 200
 
-const COLUMNS = [
-  { name: 'Topic', sort: 'name' },
-  { name: 'Partitions', kind: 'num p3', sort: 'partitions' },
-  { name: 'Write rate', kind: 'num', sort: 'rate' },
-  { name: 'Last hour', kind: 'p2' },
-  { name: 'Records (max.)', kind: 'num p3' },
-  { name: 'Size', kind: 'num p2', sort: 'size' },
-  { name: 'Retention', kind: 'num p3', sort: 'retention' },
-  { name: 'Consumer groups', kind: 'p2', sort: 'lag' },
-]
 /** The most topics that the broker returns in one response. */
 const LOADED_TOPICS_MAX = 20_000
 /** The poll interval. It is longer with thousands of topics, because the response is then large. */
@@ -65,11 +55,7 @@ export function Topics() {
         />
         {list !== null && !showsDeleted && <MatchCount list={list} />}
         <span class="grow" />
-        {mayCreateTopics() && (
-          <button type="button" onClick={openCreateTopic}>
-            Create topic…
-          </button>
-        )}
+        {mayCreateTopics() && <Button text="Create topic…" onClick={openCreateTopic} />}
       </PageHead>
       {showsDeleted ? (
         <DeletedTopics />
@@ -112,20 +98,14 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
     <>
       <FilterInput label="Filter topics" placeholder="Filter by name" />
       {found.length === 0 ? (
-        <p class="empty">
-          No topic matches.{' '}
-          <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
-            Clear the filter
-          </button>
-        </p>
+        <NoMatch item="topic" />
       ) : (
         <VirtualTable
           label="Topics"
           className="topics"
-          columns={COLUMNS}
+          columns={columnsOf(trends)}
           items={found}
           keyOf={({ name }) => name}
-          cellsOf={(topic) => cellsOf(topic, trends)}
           onVisible={trends.setVisibleNames}
           sort={sort}
         />
@@ -146,25 +126,33 @@ function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonl
   }, [topics, sort])
 }
 
-function cellsOf(topic: Topic, trends: Trends) {
-  const { name, partitionCount, recordsInPerSecond, hasProblem, isLeaderless } = topic
+function columnsOf(trends: Trends): VirtualTableColumn<Topic>[] {
   return [
+    { name: 'Topic', sort: 'name', cell: nameCell },
+    { name: 'Partitions', kind: 'num p3', sort: 'partitions', cell: (topic) => integerText(topic.partitionCount) },
+    { name: 'Write rate', kind: 'num', sort: 'rate', cell: (topic) => <PerSecond value={topic.recordsInPerSecond} /> },
+    column('Last hour', 'p2', ({ name }) => (
+      <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />
+    )),
+    column('Records (max.)', 'num p3', ({ recordCount }) => integerOrUnknown(recordCount)),
+    { name: 'Size', kind: 'num p2', sort: 'size', cell: sizeCell },
+    { name: 'Retention', kind: 'num p3', sort: 'retention', cell: retentionText },
+    { name: 'Consumer groups', kind: 'p2', sort: 'lag', cell: (topic) => <ConsumerGroupsCell topic={topic} /> },
+  ]
+}
+
+function nameCell({ name, hasProblem, isLeaderless }: Topic) {
+  return (
     <>
       {isLeaderless && <SeverityMark tone="bad" label="A partition is unavailable" />}
       {hasProblem && !isLeaderless && <SeverityMark tone="warn" label="A partition has a problem" />}
       <a href={topicPageUrl(name)}>{name}</a>
-    </>,
-    integerText(partitionCount),
-    <PerSecond value={recordsInPerSecond} />,
-    <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
-    integerOrUnknown(topic.recordCount ?? undefined),
-    <>
-      {isListedByBucket(topic) && <span class="dim">in bucket </span>}
-      <Bytes value={listedBytes(topic)} />
-    </>,
-    retentionText(topic),
-    <ConsumerGroupsCell topic={topic} />,
-  ]
+    </>
+  )
+}
+
+function sizeCell(topic: Topic) {
+  return [isListedByBucket(topic) && <span class="dim">in bucket </span>, <Bytes value={listedBytes(topic)} />]
 }
 
 function retentionText({ cleanupPolicy, retentionMs }: Topic) {
@@ -212,11 +200,7 @@ function DeletedTopicTable({ topics }: { readonly topics: readonly DeletedTopic[
   return (
     <>
       <FilterInput label="Filter topics" placeholder="Filter by name" />
-      <Table label="Deleted topics" columns={DELETED_COLUMNS}>
-        {shown.map((topic) => (
-          <DeletedTopicRow key={topic.topicId} topic={topic} />
-        ))}
-      </Table>
+      <Table label="Deleted topics" columns={DELETED_COLUMNS} items={shown} keyOf={({ topicId }) => topicId} />
       {shown.length < topics.length && (
         <p class="empty">{`${shown.length} of ${integerText(topics.length)} are shown.`}</p>
       )}
@@ -224,35 +208,12 @@ function DeletedTopicTable({ topics }: { readonly topics: readonly DeletedTopic[
   )
 }
 
-function DeletedTopicRow({ topic }: { readonly topic: DeletedTopic }) {
-  const { name, partitionCount, deletedAtMs, expiresAtMs, rights } = topic
+function DeletedTopicButtons({ topic }: { readonly topic: DeletedTopic }) {
+  if (!allowsChanges() || !topic.rights.includes('delete')) return null
   return (
-    <tr>
-      <td>{name}</td>
-      <td class="num p2">{integerText(partitionCount)}</td>
-      <td class="num">
-        <Time atMs={deletedAtMs} />
-      </td>
-      <td class="num p2">
-        <Time atMs={expiresAtMs} />
-      </td>
-      <td class="num">
-        {allowsChanges() && rights.includes('delete') && (
-          <>
-            <button
-              type="button"
-              class="quiet"
-              aria-label={`Undelete ${name}`}
-              onClick={() => openUndeleteTopic(topic)}
-            >
-              Undelete
-            </button>{' '}
-            <button type="button" class="quiet" aria-label={`Purge ${name}`} onClick={() => openPurgeTopic(topic)}>
-              Purge
-            </button>
-          </>
-        )}
-      </td>
-    </tr>
+    <>
+      <QuietButton text="Undelete" aria-label={`Undelete ${topic.name}`} onClick={() => openUndeleteTopic(topic)} />{' '}
+      <QuietButton text="Purge" aria-label={`Purge ${topic.name}`} onClick={() => openPurgeTopic(topic)} />
+    </>
   )
 }

@@ -1,5 +1,4 @@
 /** The transactions that may block consumers, and the partitions and groups of one of them. */
-
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
 import { callApi } from '../api/client.ts'
@@ -8,15 +7,18 @@ import { useSource } from '../api/source.ts'
 import { printableText } from '../format/printable-text.ts'
 import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Duration, PageHead, Pairs, SectionHead } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
-import { Table } from '../parts/table.tsx'
+import { column, Table, type TableColumn } from '../parts/table.tsx'
 
-const COLUMNS = [
-  { name: 'Transaction' },
-  { name: 'State' },
-  { name: 'Age', kind: 'num' },
-  { name: 'Topics' },
-  { name: 'Groups', kind: 'num p2' },
+const COLUMNS: readonly TableColumn<Transaction>[] = [
+  column('Transaction', '', (each) => (
+    <a href={pageUrl(['transactions', transactionName(each)])}>{transactionName(each)}</a>
+  )),
+  column('State', '', ({ state }) => state),
+  column('Age', 'num', ({ ageMs }) => <Duration ms={ageMs} />),
+  column('Topics', 'name', (transaction) => topicsOf(transaction).join(', ')),
+  column('Groups', 'num p2', ({ groups }) => groups.length),
 ]
 const DELETED_TOPIC = 'a deleted topic'
 
@@ -42,24 +44,7 @@ function TransactionTable({ list: { transactions, errors } }: { readonly list: T
       <ErrorList errors={errors} />
       {transactions.length + errors.length === 0 && <p class="empty">No transactions.</p>}
       {transactions.length > 0 && (
-        <Table label="Transactions" columns={COLUMNS}>
-          {transactions.map((transaction) => {
-            const name = transactionName(transaction)
-            return (
-              <tr key={name}>
-                <td>
-                  <a href={pageUrl(['transactions', name])}>{name}</a>
-                </td>
-                <td>{transaction.state}</td>
-                <td class="num">
-                  <Duration ms={transaction.ageMs} />
-                </td>
-                <td class="name">{topicsOf(transaction).join(', ')}</td>
-                <td class="num p2">{transaction.groups.length}</td>
-              </tr>
-            )
-          })}
-        </Table>
+        <Table label="Transactions" columns={COLUMNS} items={transactions} keyOf={transactionName} />
       )}
     </>
   )
@@ -113,9 +98,7 @@ function TransactionDetails({ transaction }: { readonly transaction: Transaction
       />
       {state === 'open' && mayAlterCluster() && (
         <p class="buttons">
-          <button type="button" class="danger" onClick={() => openAbortTransaction(transaction)}>
-            Abort…
-          </button>
+          <Button text="Abort…" class="danger" onClick={() => openAbortTransaction(transaction)} />
         </p>
       )}
     </>

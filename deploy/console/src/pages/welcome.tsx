@@ -1,9 +1,9 @@
 /** The page for a cluster without topics, with the steps to create one and to write and read records. */
-
 import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { mayCreateTopics } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { PageHead } from '../parts/basics.tsx'
+import { Button } from '../parts/controls.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 
 export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
@@ -17,11 +17,7 @@ export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
           <h2>Create a topic</h2>
           <p>With three partitions, up to three consumers can share the work.</p>
           <CliCommand words={['topic', 'create', 'access', '--partitions', 3]} />
-          {mayCreateTopics() && (
-            <button type="button" class="main" onClick={openCreateTopic}>
-              Create it here…
-            </button>
-          )}
+          {mayCreateTopics() && <Button text="Create it here…" class="main" onClick={openCreateTopic} />}
         </li>
         <li>
           <h2>Write records</h2>

@@ -1,5 +1,4 @@
 /** Basic components shared by all pages. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -7,27 +6,28 @@ import { currentTime, now, outage } from '../api/connection.ts'
 import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../format/numbers.ts'
 import { dateTime, longTime, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
+import { Button, QuietButton } from './controls.tsx'
 
 /** The severity of a status icon. `bad` is urgent and drawn as a filled square, `warn` as an outlined square. */
 export type Tone = 'bad' | 'warn'
 
-export function SeverityMark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {
-  return <span class={`mark ${tone}`} role="img" aria-label={label ?? (tone === 'bad' ? 'Urgent' : 'Warning')} />
+interface MarkProps {
+  /** Without a tone, there is no mark. */
+  readonly tone?: Tone | null | undefined
+  readonly label?: string | undefined
+}
+
+export function SeverityMark({ tone, label }: MarkProps) {
+  return (
+    tone && <span class={`mark ${tone}`} role="img" aria-label={label ?? (tone === 'bad' ? 'Urgent' : 'Warning')} />
+  )
 }
 
 /** A highlighted status message in a dialog or section, with an optional severity mark. */
-export function StatusMessage({
-  tone,
-  label,
-  children,
-}: {
-  readonly tone?: Tone | null | undefined
-  readonly label?: string
-  readonly children: ComponentChildren
-}) {
+export function StatusMessage({ tone, label, children }: MarkProps & { readonly children: ComponentChildren }) {
   return (
     <p class={`verdict ${tone ?? ''}`}>
-      {tone && <SeverityMark tone={tone} {...(label === undefined ? {} : { label })} />}
+      <SeverityMark tone={tone} label={label} />
       {children}
     </p>
   )
@@ -90,6 +90,11 @@ export function Time({ atMs, exact = false }: { readonly atMs: OptionalNumber; r
   )
 }
 
+/** Continues a sentence with ` since TIME`, if the time is known. */
+export function Since({ atMs }: { readonly atMs: number | null }) {
+  return atMs !== null && [' since ', <Time atMs={atMs} />]
+}
+
 function timeTitle(atMs: number): string {
   const agoMs = currentTime() - atMs
   const distance = agoMs < 0 ? `in ${formatDuration(-agoMs)}` : `${formatDuration(agoMs)} ago`
@@ -112,11 +117,7 @@ export function CopyButton({ text, children = 'Copy' }: { readonly text: string;
     setLabel((await copyText(text)) ? 'Copied' : 'Not allowed')
     setTimeout(() => setLabel(children), 1500)
   }
-  return (
-    <button type="button" class="quiet" onClick={copy}>
-      {label}
-    </button>
-  )
+  return <QuietButton text={label} onClick={copy} />
 }
 
 /** A shell command with a button that copies it. */
@@ -178,9 +179,7 @@ export function Choice<Value extends string>({
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for forms
     <span class="choice" role="group" aria-label={label}>
       {choices.map(([each, name]) => (
-        <button key={each} type="button" aria-pressed={each === value} onClick={() => onChoose(each)}>
-          {name}
-        </button>
+        <Button key={each} text={name} aria-pressed={each === value} onClick={() => onChoose(each)} />
       ))}
     </span>
   )

@@ -1,6 +1,7 @@
 /** The input that filters a list. The `/` key focuses it, and its text is stored in the URL. */
 import { singleKeyShortcuts } from '../frame/preferences.ts'
 import { replaceQuery, route } from '../frame/router.ts'
+import { QuietButton, SearchInput } from './controls.tsx'
 
 export function filterText(): string {
   return route.value.query.get('q') ?? ''
@@ -18,17 +19,22 @@ export function matcher(filter: string): (text: string) => boolean {
 export function FilterInput({ label, placeholder }: { readonly label: string; readonly placeholder: string }) {
   return (
     <div class="tools">
-      <input
-        id="filter"
-        type="search"
+      <SearchInput
         aria-label={label}
         placeholder={placeholder}
-        spellcheck={false}
-        autocomplete="off"
         value={filterText()}
-        onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
+        onInput={(q) => replaceQuery({ q })}
       />
       {singleKeyShortcuts.value === 'on' && <kbd>/</kbd>}
     </div>
+  )
+}
+
+/** Replaces a list of which the filter matches nothing. */
+export function NoMatch({ item }: { readonly item: string }) {
+  return (
+    <p class="empty">
+      No {item} matches. <QuietButton text="Clear the filter" onClick={() => replaceQuery({ q: '' })} />
+    </p>
   )
 }

@@ -1,5 +1,4 @@
 /** Shows the CLI command that is equivalent to a page, with this cluster's address. */
-
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
 import { session } from '../api/session.ts'
@@ -23,4 +22,14 @@ export function CliCommand({ words, input }: CliCommandProps) {
   // The `echo` of some shells interprets backslashes.
   const print = input.includes('\\') ? "printf '%s\\n'" : 'echo'
   return <Command text={`${print} ${shellQuote(input)} | ${command}`} />
+}
+
+/** Replaces an empty list with the command that creates its first item. */
+export function FirstStep({ text, words }: CliCommandProps & { readonly text: string }) {
+  return (
+    <div class="empty">
+      <p>{text}</p>
+      <CliCommand words={words} />
+    </div>
+  )
 }

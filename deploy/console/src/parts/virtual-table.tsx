@@ -1,27 +1,19 @@
 /** A virtualized table: only visible rows are rendered. */
-import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { replaceQuery } from '../frame/router.ts'
+import { QuietButton } from './controls.tsx'
+import type { TableColumn, TableProps } from './table.tsx'
 
-export interface VirtualTableColumn {
-  readonly name: string
-  /** CSS classes. `num` aligns right. `p2` and `p3` mark lower-priority columns, which narrow pages hide. */
-  readonly kind?: string
+export interface VirtualTableColumn<Item> extends TableColumn<Item> {
   /** Value of the URL's `sort` parameter for this column. */
   readonly sort?: string
 }
 
-export interface VirtualTableProps<Item> {
-  readonly label: string
+export interface VirtualTableProps<Item> extends TableProps<Item> {
   /** The CSS class that sets the column widths. */
   readonly className: string
-  readonly columns: readonly VirtualTableColumn[]
-  readonly items: readonly Item[]
+  readonly columns: readonly VirtualTableColumn<Item>[]
   readonly keyOf: (item: Item) => string
-  /** Returns the CSS class of an item's row. */
-  readonly toneOf?: (item: Item) => string
-  /** Returns one cell per column. */
-  readonly cellsOf: (item: Item) => readonly ComponentChildren[]
   /** The `sort` value of the column by which the items are sorted. */
   readonly sort?: string
   /** Called with the keys of the visible and nearby rows when they change. */
@@ -42,7 +34,7 @@ interface RowRange {
 }
 
 export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
-  const { label, className, columns, items, keyOf, toneOf, cellsOf, sort, onVisible } = props
+  const { label, className, columns, items, keyOf, toneOf, sort, onVisible } = props
   const body = useRef<HTMLDivElement>(null)
   const rowHeight = useRowHeight()
   const { first, end } = useVisibleSpan(body, rowHeight, items.length)
@@ -57,8 +49,8 @@ export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
     <div class={`long ${className}`} role="table" aria-label={label} aria-rowcount={items.length + 1}>
       <div role="rowgroup" class="long-head">
         <div role="row" aria-rowindex={1}>
-          {columns.map((column) => (
-            <HeadCell key={column.name} column={column} isSorted={column.sort !== undefined && column.sort === sort} />
+          {columns.map((column, index) => (
+            <HeadCell key={index} column={column} isSorted={column.sort !== undefined && column.sort === sort} />
           ))}
         </div>
       </div>
@@ -72,9 +64,9 @@ export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
             class={toneOf?.(item)}
             style={{ top: `${(first + index) * rowHeight}px` }}
           >
-            {cellsOf(item).map((cell, column) => (
-              <span key={columns[column]!.name} role="cell" class={columns[column]!.kind}>
-                {cell}
+            {columns.map(({ kind, cell }, column) => (
+              <span key={column} role="cell" class={kind}>
+                {cell(item)}
               </span>
             ))}
           </div>
@@ -90,7 +82,7 @@ function HeadCell({
   column: { name, kind, sort },
   isSorted,
 }: {
-  readonly column: VirtualTableColumn
+  readonly column: Omit<VirtualTableColumn<never>, 'cell'>
   readonly isSorted: boolean
 }) {
   const order = isSorted ? (sort === 'name' ? 'ascending' : 'descending') : undefined
@@ -98,13 +90,7 @@ function HeadCell({
     // biome-ignore lint/a11y/useSemanticElements: the table is not a native one
     // biome-ignore lint/a11y/useFocusableInteractive: its button has the focus
     <span role="columnheader" class={kind} aria-sort={order}>
-      {sort === undefined ? (
-        name
-      ) : (
-        <button type="button" class="quiet" onClick={() => replaceQuery({ sort })}>
-          {name}
-        </button>
-      )}
+      {sort === undefined ? name : <QuietButton text={name} onClick={() => replaceQuery({ sort })} />}
     </span>
   )
 }

@@ -1,9 +1,12 @@
 /** A line plot with one value per minute. All plots of a page share one time axis and one crosshair. */
 import { signal } from '@preact/signals'
+import { callApi } from '../api/client.ts'
 import { currentTime, outage } from '../api/connection.ts'
+import type { Parameters } from '../api/operations.ts'
+import { useSource } from '../api/source.ts'
 import { minuteText } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { axisTimes, currentValue, gridValues, largest, linePath, type Measure } from './scale.ts'
+import { axisTimes, currentValue, gridValues, largest, linePath, type Measure, withoutUnknownStart } from './scale.ts'
 import { useWidth } from './use-width.ts'
 
 export interface PlotEvent {
@@ -62,21 +65,10 @@ export function TimePlot(props: TimePlotProps) {
 }
 
 function Lines(props: TimePlotProps & { readonly width: number; readonly latestValue: number | null }) {
-  const {
-    title,
-    values,
-    endAtMs,
-    measure,
-    formatValue,
-    height,
-    isBad,
-    showsTimeLabels: hasTimeLabels,
-    events = [],
-    width,
-    latestValue,
-  } = props
+  const { title, values, endAtMs, measure, formatValue, height, width, latestValue } = props
+  const { isBad, showsTimeLabels, events = [] } = props
   const top = events.some(({ label }) => label !== '') ? 16 : 5
-  const bottom = height - (hasTimeLabels ? 19 : 4)
+  const bottom = height - (showsTimeLabels ? 19 : 4)
   const right = width - VALUE_AXIS_WIDTH
   const max = largest(values) * HEADROOM || 1
   const startAtMs = endAtMs - (values.length - 1) * MINUTE_MS
@@ -105,7 +97,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
           </text>
         </g>
       ))}
-      {hasTimeLabels && <TimeLabels startAtMs={startAtMs} endAtMs={endAtMs} xOf={xOf} y={height - 4} right={right} />}
+      {showsTimeLabels && <TimeLabels startAtMs={startAtMs} endAtMs={endAtMs} xOf={xOf} y={height - 4} right={right} />}
       {events.map(({ atMs, label }) => (
         <EventLine key={`${atMs} ${label}`} x={xOf(atMs)} bottom={bottom} right={right} label={label} />
       ))}
@@ -161,4 +153,10 @@ function EventLine({
       </text>
     </>
   )
+}
+
+/** Loads the values of time plots. */
+export function useHistory(request: Parameters<'readHistory'>) {
+  const load = () => callApi('readHistory', request).then(withoutUnknownStart)
+  return useSource(`history ${JSON.stringify(request)}`, load, 30_000)
 }

@@ -1,5 +1,4 @@
 /** The Keys tab of a topic: the progress of its index, and the form that looks up a key. */
-
 import type { Record as ApiRecord, KeyIndexPartition, Topic } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { openDeleteKey, openUpdateKey } from '../../actions/key-actions.tsx'
@@ -12,28 +11,26 @@ import { counted, percent, UNKNOWN } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { recordPageUrl, replaceQuery, route, topicPageUrl } from '../../frame/router.ts'
 import { Choice, SectionHead, Time, Warnings } from '../../parts/basics.tsx'
+import { Button, Pager, SearchInput } from '../../parts/controls.tsx'
 import { Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
-import { Table } from '../../parts/table.tsx'
+import { column, Table, type TableColumn } from '../../parts/table.tsx'
 import { RecordValue } from '../record-value.tsx'
+import type { TopicTabProps } from '../topic-tab.ts'
 
-const HISTORY_COLUMNS = [{ name: 'Version' }, { name: 'Time', kind: 'p2' }, { name: 'Value' }]
 const PAGE_SIZE = 20
 const PREVIEW_LENGTH = 100
 
-interface TabProps {
-  readonly topic: string
-  readonly topicInfo: Topic | null
-}
-
-const COLUMNS = [
-  { name: 'Partition', kind: 'num' },
-  { name: 'State' },
-  { name: 'Indexed', kind: 'num' },
-  { name: 'Detail' },
+const COLUMNS: readonly TableColumn<KeyIndexPartition>[] = [
+  column('Partition', 'num', ({ partition }) => partition),
+  column('State', '', ({ state }) => state),
+  column('Indexed', 'num', ({ startOffset, indexedOffset, endOffset }) =>
+    endOffset > startOffset ? percent(Math.max(0, indexedOffset - startOffset) / (endOffset - startOffset)) : UNKNOWN,
+  ),
+  column('Detail', '', ({ detail }) => detail),
 ]
 
-export function TopicKeys({ topic, topicInfo }: TabProps) {
+export function TopicKeys({ topic, topicInfo }: TopicTabProps) {
   const source = useSource(`key index ${topic}`, () =>
     callApi('describeKeyIndex', { topic }).catch(onError('KEY_INDEX_UNUSABLE', { partitions: null })),
   )
@@ -59,7 +56,7 @@ export function TopicKeys({ topic, topicInfo }: TabProps) {
   )
 }
 
-function KeyLookup({ topic, topicInfo }: TabProps) {
+function KeyLookup({ topic, topicInfo }: TopicTabProps) {
   const { query } = route.value
   const key = query.get('key') ?? ''
   const hasSubject = useEncodedParts(topic)?.includes('key')
@@ -76,15 +73,11 @@ function KeyLookup({ topic, topicInfo }: TabProps) {
   return (
     <>
       <form class="tools lookup" onSubmit={onSubmit}>
-        <input
-          id="filter"
-          type="search"
+        <SearchInput
           aria-label="Key"
           placeholder={input.format === 'schema' ? `JSON for ${topic}-key` : 'Key'}
-          spellcheck={false}
-          autocomplete="off"
           value={input.key}
-          onInput={(event) => setInput({ ...input, key: event.currentTarget.value })}
+          onInput={(key) => setInput({ ...input, key })}
         />
         <Choice
           label="Key format"
@@ -108,20 +101,12 @@ function IndexProgress({ partitions }: { readonly partitions: readonly KeyIndexP
         {partitions.length - pending.length} of {counted(partitions.length, 'partition')} ready.
       </p>
       {pending.length > 0 && (
-        <Table label="Partitions that are not ready" columns={COLUMNS}>
-          {pending.map(({ partition, state, startOffset, indexedOffset, endOffset, detail }) => (
-            <tr key={partition} class={detail === '' ? '' : 'warn'}>
-              <td class="num">{partition}</td>
-              <td>{state}</td>
-              <td class="num">
-                {endOffset > startOffset
-                  ? percent(Math.max(0, indexedOffset - startOffset) / (endOffset - startOffset))
-                  : UNKNOWN}
-              </td>
-              <td>{detail}</td>
-            </tr>
-          ))}
-        </Table>
+        <Table
+          label="Partitions that are not ready"
+          columns={COLUMNS}
+          items={pending}
+          toneOf={({ detail }) => (detail === '' ? '' : 'warn')}
+        />
       )}
     </>
   )
@@ -143,15 +128,9 @@ function KeyDetails({ target, topicInfo }: { readonly target: KeyTarget; readonl
           <SectionHead title={record === null ? 'The key is absent' : `Version ${record.offset}`}>
             <span class="grow" />
             {mayWrite && (
-              <button type="button" onClick={() => openUpdateKey(target, record)}>
-                {record === null ? 'Create…' : 'Update…'}
-              </button>
+              <Button text={record === null ? 'Create…' : 'Update…'} onClick={() => openUpdateKey(target, record)} />
             )}
-            {mayWrite && record !== null && (
-              <button type="button" onClick={() => openDeleteKey(target, record)}>
-                Delete…
-              </button>
-            )}
+            {mayWrite && record !== null && <Button text="Delete…" onClick={() => openDeleteKey(target, record)} />}
           </SectionHead>
           {record?.valueError !== undefined && <Warnings texts={[record.valueError]} />}
           {record !== null && (
@@ -184,6 +163,13 @@ function KeyHistory({ target }: { readonly target: KeyTarget }) {
     decode: 'text',
   } as const
   const source = useSource(`key history ${JSON.stringify(request)}`, () => callApi('readKeyHistory', request))
+  const columns: readonly TableColumn<ApiRecord>[] = [
+    column('Version', '', ({ partition, offset }) => (
+      <a href={recordPageUrl(target.topic, partition, offset)}>{offset}</a>
+    )),
+    column('Time', 'p2', ({ timestamp }) => <Time atMs={timestamp} exact />),
+    column('Value', '', (record) => <ValuePreview record={record} />),
+  ]
   return (
     <Section source={source}>
       {({ records, nextVersion, completeFrom }) => (
@@ -194,36 +180,9 @@ function KeyHistory({ target }: { readonly target: KeyTarget }) {
           {records.length === 0 ? (
             <p class="dim">No records.</p>
           ) : (
-            <Table label="History, oldest first" columns={HISTORY_COLUMNS}>
-              {records.map((record) => (
-                <tr key={record.offset}>
-                  <td>
-                    <a href={recordPageUrl(target.topic, record.partition, record.offset)}>{record.offset}</a>
-                  </td>
-                  <td class="p2">
-                    <Time atMs={record.timestamp} exact />
-                  </td>
-                  <td>
-                    <ValuePreview record={record} />
-                  </td>
-                </tr>
-              ))}
-            </Table>
+            <Table label="History, oldest first" columns={columns} items={records} keyOf={({ offset }) => offset} />
           )}
-          {(starts.length > 0 || nextVersion !== null) && (
-            <div class="actions">
-              <button type="button" disabled={starts.length === 0} onClick={() => setStarts(starts.slice(0, -1))}>
-                Older
-              </button>
-              <button
-                type="button"
-                disabled={nextVersion === null}
-                onClick={() => setStarts([...starts, nextVersion!])}
-              >
-                Newer
-              </button>
-            </div>
-          )}
+          <Pager labels={['Older', 'Newer']} starts={starts} next={nextVersion} onChange={setStarts} />
         </>
       )}
     </Section>

@@ -1,5 +1,4 @@
 /** The summary and actions for each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { DelayedJob, JobEntry, Topic } from '@stratalog/proto/http-api'
 import {
@@ -16,6 +15,7 @@ import { mayDoOnTopic } from '../../api/session.ts'
 import { counted } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
+import { QuietButton } from '../../parts/controls.tsx'
 import { parseRecordPosition } from '../../records/record-position.ts'
 import { JobItem } from './job-item.tsx'
 
@@ -120,11 +120,7 @@ function JobButton({
   readonly id: string
   readonly onClick: () => void
 }) {
-  return (
-    <button type="button" class="quiet" aria-label={`${text} ${id}`} onClick={onClick}>
-      {text}…
-    </button>
-  )
+  return <QuietButton text={`${text}…`} aria-label={`${text} ${id}`} onClick={onClick} />
 }
 
 /** Shows the id that the client specified when it put the job, if any. */

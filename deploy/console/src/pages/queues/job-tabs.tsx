@@ -8,6 +8,7 @@ import { mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
+import { Button, Pager, SearchInput } from '../../parts/controls.tsx'
 import { ErrorMessage, Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
 import type { JobContent } from './job-item.tsx'
@@ -92,9 +93,7 @@ export function DeadLetters({ target, count }: { readonly target: QueueTarget; r
   ).data.value
   const renderJob = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
   const retryAllButton = count > 0 && mayDoOnTopic(deadTopic, 'read') && mayDoOnTopic(target.topic, 'write') && (
-    <button type="button" onClick={() => openRetryAll(target.queue, count)}>
-      Retry all…
-    </button>
+    <Button text="Retry all…" onClick={() => openRetryAll(target.queue, count)} />
   )
   return (
     <Lookup
@@ -136,15 +135,11 @@ function Lookup({
   return (
     <>
       <form class="tools lookup" onSubmit={onSubmit}>
-        <input
-          id="filter"
-          type="search"
+        <SearchInput
           aria-label="Job id"
           placeholder="Job id, or PARTITION@OFFSET"
-          spellcheck={false}
-          autocomplete="off"
           value={text}
-          onInput={({ currentTarget: { value } }) => {
+          onInput={(value) => {
             setText(value)
             if (value === '') replaceQuery({ id: null })
           }}
@@ -206,20 +201,7 @@ function JobPages<Job extends JobContent>({
           <>
             {jobs.length > 0 && <ol class="jobs">{jobs.map(children)}</ol>}
             {jobs.length === 0 && <div class="empty">{isOnlyPage ? empty : 'No jobs on this page.'}</div>}
-            {!isOnlyPage && (
-              <div class="actions">
-                <button type="button" disabled={tokens.length === 0} onClick={() => setTokens(tokens.slice(0, -1))}>
-                  Previous page
-                </button>
-                <button
-                  type="button"
-                  disabled={nextPageToken === null}
-                  onClick={() => setTokens([...tokens, nextPageToken!])}
-                >
-                  Next page
-                </button>
-              </div>
-            )}
+            <Pager labels={['Previous page', 'Next page']} starts={tokens} next={nextPageToken} onChange={setTokens} />
           </>
         )
       }}

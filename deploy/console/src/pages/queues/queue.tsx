@@ -1,5 +1,5 @@
 /** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
-import type { LargestKeys, QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
+import type { Binding, LargestKeys, QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import { continuingText, openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
@@ -9,13 +9,16 @@ import { counted, integerText } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { navigate, pageUrl, queuePageUrl, route, topicPageUrl } from '../../frame/router.ts'
 import { Age, PageHead, SectionHead, StatusMessage } from '../../parts/basics.tsx'
+import { Button, QuietButton, Select } from '../../parts/controls.tsx'
 import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
-import { Table } from '../../parts/table.tsx'
+import { column, hidden, Table, type TableColumn } from '../../parts/table.tsx'
 import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
 
-const COLUMNS = [{ name: 'Key pattern' }, { name: 'Headers' }, { name: <span class="sr">Remove</span> }]
-
-const KEY_COLUMNS = [{ name: 'Largest keys' }, { name: 'Ready', kind: 'num' }, { name: 'Taken', kind: 'num' }] as const
+const KEY_COLUMNS: readonly TableColumn<LargestKeys['keys'][number]>[] = [
+  column('Largest keys', 'name', ({ key, keyBase64 }) => printableText(key ?? keyBase64 ?? 'no key')),
+  column('Ready', 'num', ({ readyCount }) => integerText(readyCount)),
+  column('Taken', 'num', ({ takenCount }) => integerText(takenCount)),
+]
 
 /** Each tab's URL path, its label, and the field of `QueueState` that holds its count. */
 const TABS = [
@@ -54,9 +57,10 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
         <span class="grow" />
         <GroupSelector target={target} tab={tab} summary={summary} />
         {state !== null && mayDoOnTopic(topic, 'read') && (
-          <button type="button" onClick={() => openPause(target, !state.controls.paused, otherGroups)}>
-            {state.controls.paused ? 'Resume…' : 'Pause…'}
-          </button>
+          <Button
+            text={state.controls.paused ? 'Resume…' : 'Pause…'}
+            onClick={() => openPause(target, !state.controls.paused, otherGroups)}
+          />
         )}
       </PageHead>
       {topicError !== null && <ErrorMessage error={topicError} />}
@@ -84,29 +88,21 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
 function LargestKeyTable({ keys, unreadCount }: LargestKeys) {
   return (
     <>
-      {keys.length > 0 && (
-        <Table label="Largest keys" columns={KEY_COLUMNS}>
-          {keys.map(({ key, keyBase64, readyCount, takenCount }) => (
-            <tr key={key ?? keyBase64}>
-              <td class="name">{printableText(key ?? keyBase64 ?? 'no key')}</td>
-              <td class="num">{integerText(readyCount)}</td>
-              <td class="num">{integerText(takenCount)}</td>
-            </tr>
-          ))}
-        </Table>
-      )}
+      {keys.length > 0 && <Table label="Largest keys" columns={KEY_COLUMNS} items={keys} />}
       {unreadCount > 0 && <p class="dim">The keys of {counted(unreadCount, 'ready job')} are not read yet.</p>}
     </>
   )
 }
 
-function QueueSummaryLine({
-  state,
-  summary,
-}: {
+/** What the parts of a queue's page receive. */
+interface PartProps {
+  readonly target: QueueTarget
   readonly state: QueueState
   readonly summary: QueueSummary | undefined
-}) {
+  readonly tab: string
+}
+
+function QueueSummaryLine({ state, summary }: Pick<PartProps, 'state' | 'summary'>) {
   const { queue, oldestAtMs, waitingWorkerCount, controls } = state
   return (
     <p class="sum facts">
@@ -126,27 +122,13 @@ function QueueSummaryLine({
   )
 }
 
-function GroupSelector({
-  target: { queue, group },
-  tab,
-  summary,
-}: {
-  readonly target: QueueTarget
-  readonly tab: string
-  readonly summary: QueueSummary | undefined
-}) {
+function GroupSelector({ target: { queue, group }, tab, summary }: Omit<PartProps, 'state'>) {
   const groups = [...new Set([...(summary?.groups.map((each) => each.group) ?? []), group])]
   if (groups.length === 1 && group === queue) return null
+  const open = (name: string) => navigate(queuePageUrl(queue, name, tab))
   return (
-    <label class="group-choice">
-      Group{' '}
-      <select value={group} onChange={(event) => navigate(queuePageUrl(queue, event.currentTarget.value, tab))}>
-        {groups.map((name) => (
-          <option key={name} value={name}>
-            {name}
-          </option>
-        ))}
-      </select>
+    <label class="group-choice" for="queue-group">
+      Group <Select id="queue-group" choices={groups} value={group} onChoose={open} />
     </label>
   )
 }
@@ -173,15 +155,7 @@ function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string
   )
 }
 
-function TabContent({
-  target,
-  state,
-  tab,
-}: {
-  readonly target: QueueTarget
-  readonly state: QueueState
-  readonly tab: string
-}) {
+function TabContent({ target, state, tab }: Omit<PartProps, 'summary'>) {
   switch (tab) {
     case '':
       return <Jobs target={target} state="ready" />
@@ -207,58 +181,41 @@ function TabContent({
 function Controls({ target, controls }: { readonly target: QueueTarget; readonly controls: QueueControls }) {
   const { rateLimit, bindings } = controls
   const mayAlter = mayDoOnTopic(target.topic, 'read')
+  const columns: readonly TableColumn<Binding>[] = [
+    column('Key pattern', '', ({ key }) => (key ? <code>{printableText(key)}</code> : <span class="dim">any</span>)),
+    column('Headers', '', ({ headers = {} }) => headerConditions(headers)),
+    column(hidden('Remove'), 'num', (binding) => {
+      return (
+        mayAlter && <QuietButton text="Remove…" onClick={() => openRemoveBinding(target, binding, bindings.length)} />
+      )
+    }),
+  ]
   return (
     <div class="controls">
       <SectionHead title="Rate limit">
-        {mayAlter && (
-          <button type="button" class="quiet" onClick={() => openRateLimit(target, rateLimit)}>
-            Change rate limit…
-          </button>
-        )}
+        {mayAlter && <QuietButton text="Change rate limit…" onClick={() => openRateLimit(target, rateLimit)} />}
       </SectionHead>
       <p class="sum">
         {rateLimit === null ? 'None: jobs are delivered as fast as workers take them.' : rateLimitText(rateLimit)}
       </p>
       <SectionHead title="Bindings">
-        {mayAlter && (
-          <button type="button" class="quiet" onClick={() => openAddBinding(target, bindings.length)}>
-            Add binding…
-          </button>
-        )}
+        {mayAlter && <QuietButton text="Add binding…" onClick={() => openAddBinding(target, bindings.length)} />}
       </SectionHead>
       <p class="sum">
         {bindings.length === 0
           ? 'None: the group receives all jobs.'
           : 'The group receives only the jobs that match at least one binding.'}
       </p>
-      {bindings.length > 0 && (
-        <Table label="Bindings" columns={COLUMNS}>
-          {bindings.map((binding, index) => (
-            <tr key={index}>
-              <td>{binding.key ? <code>{printableText(binding.key)}</code> : <span class="dim">any</span>}</td>
-              <td>
-                {Object.keys(binding.headers ?? {}).length === 0 && <span class="dim">any</span>}
-                {Object.entries(binding.headers ?? {}).map(([name, value]) => (
-                  <div key={name}>
-                    <code>{printableText(value === null ? name : `${name}=${value}`)}</code>
-                  </div>
-                ))}
-              </td>
-              <td class="num">
-                {mayAlter && (
-                  <button
-                    type="button"
-                    class="quiet"
-                    onClick={() => openRemoveBinding(target, binding, bindings.length)}
-                  >
-                    Remove…
-                  </button>
-                )}
-              </td>
-            </tr>
-          ))}
-        </Table>
-      )}
+      {bindings.length > 0 && <Table label="Bindings" columns={columns} items={bindings} />}
     </div>
   )
+}
+
+function headerConditions(headers: NonNullable<Binding['headers']>) {
+  if (Object.keys(headers).length === 0) return <span class="dim">any</span>
+  return Object.entries(headers).map(([name, value]) => (
+    <div key={name}>
+      <code>{printableText(value === null ? name : `${name}=${value}`)}</code>
+    </div>
+  ))
 }

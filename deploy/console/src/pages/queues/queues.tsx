@@ -4,12 +4,13 @@ import { callApi } from '../../api/client.ts'
 import { isRestricted } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
-import { queuePageUrl, replaceQuery } from '../../frame/router.ts'
+import { queuePageUrl } from '../../frame/router.ts'
 import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
-import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
+import { FilterInput, filterText, matcher, NoMatch } from '../../parts/filter-input.tsx'
 import { NoneVisible } from '../../parts/none-visible.tsx'
 import { ErrorList, Section } from '../../parts/section.tsx'
-import { CliCommand } from '../../parts/shell.tsx'
+import { FirstStep } from '../../parts/shell.tsx'
+import { column, type TableColumn } from '../../parts/table.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 
 interface Row {
@@ -20,16 +21,15 @@ interface Row {
   readonly isFirst: boolean
 }
 
-/** `kind` holds CSS classes. As the screen narrows, `p3` columns are hidden first, then `p2` columns. */
-const COLUMNS = [
-  { name: 'Queue' },
-  { name: 'Ready', kind: 'num' },
-  { name: 'Taken', kind: 'num p2' },
-  { name: 'Retrying', kind: 'num p2' },
-  { name: 'Scheduled', kind: 'num p3' },
-  { name: 'Dead', kind: 'num' },
-  { name: 'Oldest job', kind: 'num p2' },
-  { name: 'Idle workers', kind: 'num p3' },
+const COLUMNS: readonly TableColumn<Row>[] = [
+  column('Queue', '', nameCell),
+  column('Ready', 'num', (row) => countCell(row, row.group?.readyCount, '')),
+  column('Taken', 'num p2', (row) => countCell(row, row.group?.takenCount, 'taken')),
+  column('Retrying', 'num p2', (row) => countCell(row, row.group?.delayedCount, 'retrying')),
+  column('Scheduled', 'num p3', (row) => row.isFirst && countCell(row, row.summary.scheduledCount, 'scheduled')),
+  column('Dead', 'num', (row) => row.isFirst && deadCell(row)),
+  column('Oldest job', 'num p2', ({ group }) => <Age atMs={group?.oldestAtMs} />),
+  column('Idle workers', 'num p3', (row) => countCell(row, row.group?.waitingWorkerCount, null)),
 ]
 
 export function Queues() {
@@ -59,12 +59,7 @@ export function Queues() {
 function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList }) {
   if (queues.length === 0 && errors.length === 0) {
     if (isRestricted()) return <NoneVisible items="queues" resource="topic" />
-    return (
-      <div class="empty">
-        <p>No queues yet. The first job creates one:</p>
-        <CliCommand words={['queue', 'put', 'NAME', 'JOB']} />
-      </div>
-    )
+    return <FirstStep text="No queues yet. The first job creates one:" words={['queue', 'put', 'NAME', 'JOB']} />
   }
   const matches = matcher(filterText())
   const rows = queues.flatMap((summary) =>
@@ -78,12 +73,7 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
       <ErrorList errors={errors} />
       <FilterInput label="Filter queues" placeholder="Filter by queue or group" />
       {rows.length === 0 ? (
-        <p class="empty">
-          No queue matches.{' '}
-          <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
-            Clear the filter
-          </button>
-        </p>
+        <NoMatch item="queue" />
       ) : (
         <VirtualTable
           label="Queues"
@@ -91,20 +81,14 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
           columns={COLUMNS}
           items={rows}
           keyOf={({ summary, group }) => `${summary.queue} ${group?.group}`}
-          cellsOf={cellsOf}
         />
       )}
     </>
   )
 }
 
-function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst }: Row) {
+function nameCell({ summary: { queue, scheduledCount, deadCount }, group }: Row) {
   const name = group?.group ?? queue
-  const countCell = (value: number | null | undefined, tab: string | null) => {
-    if (typeof value !== 'number') return UNKNOWN
-    if (value === 0) return <span class="dim">0</span>
-    return tab === null ? integerText(value) : <a href={queuePageUrl(queue, name, tab)}>{integerText(value)}</a>
-  }
   const counts = {
     '': group?.readyCount,
     taken: group?.takenCount,
@@ -113,25 +97,24 @@ function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst
     dead: deadCount,
   }
   const firstTabWithJobs = Object.entries(counts).find(([, count]) => count)?.[0]
-  return [
+  return (
     <>
       <a href={queuePageUrl(queue, name, firstTabWithJobs)}>
         {queue}
         {name !== queue && <span class="dim"> · {name}</span>}
       </a>
       {group?.paused && <span class="tag">paused</span>}
-    </>,
-    countCell(group?.readyCount, ''),
-    countCell(group?.takenCount, 'taken'),
-    countCell(group?.delayedCount, 'retrying'),
-    isFirst && countCell(scheduledCount, 'scheduled'),
-    isFirst && (
-      <>
-        {(deadCount ?? 0) > 0 && <SeverityMark tone="warn" />}
-        {countCell(deadCount, 'dead')}
-      </>
-    ),
-    <Age atMs={group?.oldestAtMs} />,
-    countCell(group?.waitingWorkerCount, null),
-  ]
+    </>
+  )
+}
+
+function deadCell(row: Row) {
+  const { deadCount } = row.summary
+  return [(deadCount ?? 0) > 0 && <SeverityMark tone="warn" />, countCell(row, deadCount, 'dead')]
+}
+
+function countCell({ summary: { queue }, group }: Row, value: number | null | undefined, tab: string | null) {
+  if (typeof value !== 'number') return UNKNOWN
+  if (value === 0) return <span class="dim">0</span>
+  return tab === null ? integerText(value) : <a href={queuePageUrl(queue, group?.group, tab)}>{integerText(value)}</a>
 }

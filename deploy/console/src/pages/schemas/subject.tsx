@@ -1,5 +1,4 @@
 /** The page of a subject with its versions, and the page of the schema that a record names. */
-
 import { indentedJson } from '@stratalog/proto/json-text'
 import { openDeleteSchema, openRegisterSchema, openSetCompatibility } from '../../actions/schema-actions.tsx'
 import { type Schema, type SubjectVersion, subjectPath, useCompatibility, useRegistry } from '../../api/registry.ts'
@@ -7,6 +6,7 @@ import { mayChangeSchemas } from '../../api/session.ts'
 import { printableLines, printableText } from '../../format/printable-text.ts'
 import { pageUrl, route } from '../../frame/router.ts'
 import { CopyButton, PageHead, Pairs, SectionHead } from '../../parts/basics.tsx'
+import { Button } from '../../parts/controls.tsx'
 import { Section } from '../../parts/section.tsx'
 
 type VersionName = Pick<SubjectVersion, 'subject' | 'version'>
@@ -24,12 +24,11 @@ export function SubjectPage({ subject }: { readonly subject: string }) {
         <span class="grow" />
         {mayChangeSchemas() && versions !== null && level !== null && (
           <>
-            <button type="button" onClick={() => openSetCompatibility(subject, level)}>
-              Change compatibility…
-            </button>
-            <button type="button" onClick={() => openDeleteSchema(subject, null, isDeleted)}>
-              {isDeleted ? 'Delete subject permanently…' : 'Delete subject…'}
-            </button>
+            <Button text="Change compatibility…" onClick={() => openSetCompatibility(subject, level)} />
+            <Button
+              text={isDeleted ? 'Delete subject permanently…' : 'Delete subject…'}
+              onClick={() => openDeleteSchema(subject, null, isDeleted)}
+            />
           </>
         )}
       </PageHead>
@@ -63,12 +62,11 @@ function Versions({ subject, numbers }: { readonly subject: string; readonly num
               <span class="grow" />
               {mayChangeSchemas() && (
                 <>
-                  <button type="button" onClick={() => openRegisterSchema(subject, found)}>
-                    New version…
-                  </button>
-                  <button type="button" onClick={() => openDeleteSchema(subject, version, isDeleted)}>
-                    {isDeleted ? 'Delete version permanently…' : 'Delete version…'}
-                  </button>
+                  <Button text="New version…" onClick={() => openRegisterSchema(subject, found)} />
+                  <Button
+                    text={isDeleted ? 'Delete version permanently…' : 'Delete version…'}
+                    onClick={() => openDeleteSchema(subject, version, isDeleted)}
+                  />
                 </>
               )}
             </SectionHead>

@@ -12,10 +12,11 @@ import { integerText, UNKNOWN } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { pageUrl, replaceQuery, route } from '../../frame/router.ts'
 import { Choice, PageHead, Warnings } from '../../parts/basics.tsx'
+import { Button } from '../../parts/controls.tsx'
 import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
 import { NoneVisible } from '../../parts/none-visible.tsx'
 import { Section } from '../../parts/section.tsx'
-import { Table } from '../../parts/table.tsx'
+import { TableFrame } from '../../parts/table.tsx'
 
 const COLUMNS = [
   { name: 'Subject' },
@@ -46,9 +47,7 @@ export function Subjects() {
         {level !== null && <p class="sum">Default compatibility: {level}</p>}
         <span class="grow" />
         {level !== null && mayAlterClusterConfigs() && (
-          <button type="button" onClick={() => openSetCompatibility(null, level)}>
-            Change default…
-          </button>
+          <Button text="Change default…" onClick={() => openSetCompatibility(null, level)} />
         )}
         <RegisterButton subject="" />
       </PageHead>
@@ -84,9 +83,7 @@ export function TopicSubjects({ topic }: { readonly topic: string }) {
 
 function RegisterButton({ subject }: { readonly subject: string }) {
   return mayChangeSchemas() ? (
-    <button type="button" onClick={() => openRegisterSchema(subject, null)}>
-      Register schema…
-    </button>
+    <Button text="Register schema…" onClick={() => openRegisterSchema(subject, null)} />
   ) : null
 }
 
@@ -121,11 +118,11 @@ function FilteredSubjects({ subjects, isDeleted }: SubjectList) {
 
 function SubjectTable({ subjects, isDeleted }: SubjectList) {
   return (
-    <Table label="Subjects" columns={COLUMNS}>
+    <TableFrame label="Subjects" columns={COLUMNS}>
       {subjects.map((subject) => (
         <SubjectRow key={subject} subject={subject} isDeleted={isDeleted} />
       ))}
-    </Table>
+    </TableFrame>
   )
 }
 

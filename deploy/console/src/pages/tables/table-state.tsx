@@ -9,10 +9,9 @@ export function toneOf({ state, writerName, isRetentionAtRisk }: Table): Tone | 
 }
 
 export function TableState({ table }: { readonly table: Table }) {
-  const tone = toneOf(table)
   return (
     <span>
-      {tone !== null && <SeverityMark tone={tone} />}
+      <SeverityMark tone={toneOf(table)} />
       {table.state}
     </span>
   )

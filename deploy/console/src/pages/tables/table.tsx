@@ -1,5 +1,4 @@
 /** The page of a table: its problems, how to query it, its columns, the lag of its partitions, and its gaps. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { TableContents, Table as TableInfo } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
@@ -13,25 +12,30 @@ import { pageUrl, topicPageUrl } from '../../frame/router.ts'
 import { CopyButton, Duration, PageHead, Pairs, SectionHead, StatusMessage, Time } from '../../parts/basics.tsx'
 import { ErrorMessage, Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
-import { Table } from '../../parts/table.tsx'
+import { column, Table, type TableColumn, type TableProps } from '../../parts/table.tsx'
 import { duckDbSnippet, pyIcebergSnippet, sqlName } from './snippets.ts'
 import { TableState } from './table-state.tsx'
 
 /** `kind` holds CSS classes: `num` aligns right, and `p2` marks columns that narrow pages hide. */
-const PARTITION_COLUMNS = [
-  { name: 'Partition', kind: 'num' },
-  { name: 'Log start', kind: 'num p2' },
-  { name: 'Next offset', kind: 'num' },
-  { name: 'Log end', kind: 'num' },
-  { name: 'Lag', kind: 'num' },
+const PARTITION_COLUMNS: readonly TableColumn<TableInfo['partitions'][number]>[] = [
+  column('Partition', 'num', ({ partition }) => partition),
+  column('Log start', 'num p2', ({ logStartOffset }) => integerOrUnknown(logStartOffset)),
+  column('Next offset', 'num', ({ nextOffset }) => integerOrUnknown(nextOffset)),
+  column('Log end', 'num', ({ endOffset }) => integerOrUnknown(endOffset)),
+  column('Lag', 'num', ({ lagRecords }) => integerOrUnknown(lagRecords)),
 ]
-const GAP_COLUMNS = [
-  { name: 'Partition', kind: 'num' },
-  { name: 'Offsets' },
-  { name: 'Cause' },
-  { name: 'Found', kind: 'p2' },
+const GAP_COLUMNS: readonly TableColumn<TableContents['gaps'][number]>[] = [
+  column('Partition', 'num', ({ partition }) => partition),
+  column('Offsets', '', ({ startOffset, endOffset }) => `${integerText(startOffset)} to ${integerText(endOffset - 1)}`),
+  column('Cause', '', ({ cause }) => GAP_CAUSES[cause]),
+  column('Found', 'p2', ({ foundAtMs }) => <Time atMs={foundAtMs} />),
 ]
-const FIELD_COLUMNS = [{ name: 'Name' }, { name: 'Type' }]
+const FIELD_COLUMNS: readonly TableColumn<TableContents['columns'][number]>[] = [
+  column('Name', '', ({ name }) =>
+    name === '_partition_id' ? `${name} (in stratalog sql: _partition)` : printableText(name),
+  ),
+  column('Type', '', ({ type }) => <code>{printableText(type)}</code>),
+]
 const GAP_CAUSES = {
   deleted: 'deleted before they were read',
   truncated: 'lost by the log and reused',
@@ -57,9 +61,9 @@ export function TablePage({ topic }: { readonly topic: string }) {
             <div class="columns">
               <div>
                 {table.contents !== null && <Queries topic={topic} />}
-                <Rows title="Gaps" columns={GAP_COLUMNS} rows={gapRows(table)} />
-                <Rows title="Columns" columns={FIELD_COLUMNS} rows={fieldRows(table)} />
-                <Rows title="Partitions" columns={PARTITION_COLUMNS} rows={partitionRows(table)} />
+                <TableSection label="Gaps" columns={GAP_COLUMNS} items={table.contents?.gaps.toReversed() ?? []} />
+                <TableSection label="Columns" columns={FIELD_COLUMNS} items={table.contents?.columns ?? []} />
+                <TableSection label="Partitions" columns={PARTITION_COLUMNS} items={table.partitions} />
               </div>
               <div class="side">
                 <Details table={table} />
@@ -184,54 +188,13 @@ function contentPairs(contents: TableContents, { mode }: TableInfo): (readonly [
   ]
 }
 
-interface RowsProps {
-  readonly title: string
-  readonly columns: readonly { readonly name: string; readonly kind?: string }[]
-  readonly rows: readonly (readonly ComponentChildren[])[]
-}
-
 /** A section with an HTML table. Renders nothing without rows. */
-function Rows({ title, columns, rows }: RowsProps) {
-  if (rows.length === 0) return null
+function TableSection<Item>(props: TableProps<Item>) {
+  if (props.items.length === 0) return null
   return (
     <>
-      <SectionHead title={title} />
-      <Table label={title} columns={columns}>
-        {rows.map((cells, row) => (
-          <tr key={row}>
-            {columns.map(({ name, kind }, column) => (
-              <td key={name} class={kind}>
-                {cells[column]}
-              </td>
-            ))}
-          </tr>
-        ))}
-      </Table>
+      <SectionHead title={props.label} />
+      <Table {...props} />
     </>
   )
-}
-
-function fieldRows({ contents }: TableInfo): RowsProps['rows'] {
-  return (contents?.columns ?? []).map(({ name, type }) => [
-    name === '_partition_id' ? `${name} (in stratalog sql: _partition)` : printableText(name),
-    <code>{printableText(type)}</code>,
-  ])
-}
-
-function partitionRows({ partitions }: TableInfo): RowsProps['rows'] {
-  return partitions.map(({ partition, logStartOffset, nextOffset, endOffset, lagRecords }) => [
-    partition,
-    ...[logStartOffset, nextOffset, endOffset, lagRecords].map(integerOrUnknown),
-  ])
-}
-
-function gapRows({ contents }: TableInfo): RowsProps['rows'] {
-  return (contents?.gaps ?? [])
-    .toReversed()
-    .map(({ partition, startOffset, endOffset, cause, foundAtMs }) => [
-      partition,
-      `${integerText(startOffset)} to ${integerText(endOffset - 1)}`,
-      GAP_CAUSES[cause],
-      <Time atMs={foundAtMs} />,
-    ])
 }

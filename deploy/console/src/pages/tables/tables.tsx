@@ -4,24 +4,25 @@ import { callApi } from '../../api/client.ts'
 import { isRestricted } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerOrUnknown, integerText } from '../../format/numbers.ts'
-import { replaceQuery, tablePageUrl } from '../../frame/router.ts'
+import { tablePageUrl } from '../../frame/router.ts'
 import { Bytes, Duration, PageHead } from '../../parts/basics.tsx'
-import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
+import { FilterInput, filterText, matcher, NoMatch } from '../../parts/filter-input.tsx'
 import { NoneVisible } from '../../parts/none-visible.tsx'
 import { Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
+import { column, type TableColumn } from '../../parts/table.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 import { TableState, toneOf } from './table-state.tsx'
 
 /** `kind` holds CSS classes. As the screen narrows, `p3` columns are hidden first, then `p2` columns. */
-const COLUMNS = [
-  { name: 'Topic' },
-  { name: 'State' },
-  { name: 'Behind', kind: 'num' },
-  { name: 'Lag', kind: 'num p3' },
-  { name: 'Rows', kind: 'num p2' },
-  { name: 'Size', kind: 'num p2' },
-  { name: 'Writer', kind: 'p2' },
+const COLUMNS: readonly TableColumn<Table>[] = [
+  column('Topic', '', ({ topic }) => <a href={tablePageUrl(topic)}>{topic}</a>),
+  column('State', '', (table) => <TableState table={table} />),
+  column('Behind', 'num', ({ stalenessMs }) => <Duration ms={stalenessMs} />),
+  column('Lag', 'num p3', ({ lagRecords }) => integerOrUnknown(lagRecords)),
+  column('Rows', 'num p2', ({ contents }) => integerOrUnknown(contents?.rowCount)),
+  column('Size', 'num p2', ({ contents }) => <Bytes value={contents?.sizeBytes} />),
+  column('Writer', 'p2', ({ writerName }) => writerName ?? <span class="warn-text">none</span>),
 ]
 
 export function Tables() {
@@ -67,12 +68,7 @@ function FilteredTables({ tables }: { readonly tables: readonly Table[] }) {
     <>
       <FilterInput label="Filter tables" placeholder="Filter by topic, state or writer" />
       {rows.length === 0 ? (
-        <p class="empty">
-          No table matches.{' '}
-          <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
-            Clear the filter
-          </button>
-        </p>
+        <NoMatch item="table" />
       ) : (
         <VirtualTable
           label="Tables"
@@ -80,22 +76,8 @@ function FilteredTables({ tables }: { readonly tables: readonly Table[] }) {
           columns={COLUMNS}
           items={rows}
           keyOf={({ topic }) => topic}
-          cellsOf={cellsOf}
         />
       )}
     </>
   )
-}
-
-function cellsOf(table: Table) {
-  const { topic, stalenessMs, lagRecords, contents, writerName } = table
-  return [
-    <a href={tablePageUrl(topic)}>{topic}</a>,
-    <TableState table={table} />,
-    <Duration ms={stalenessMs} />,
-    integerOrUnknown(lagRecords),
-    integerOrUnknown(contents?.rowCount),
-    <Bytes value={contents?.sizeBytes} />,
-    writerName ?? <span class="warn-text">none</span>,
-  ]
 }
