@@ -115,13 +115,8 @@ function AddAcl() {
       onSubmit={() => callApi('createAcls', {}, { acls })}
     >
       <Field label="User" value={userText} onInput={setUser} hint="User name; * matches all users." />
-      <Field
-        label="Permission"
-        value={permission}
-        onInput={(value) => setPermission(value as Acl['permission'])}
-        options={['allow', 'deny']}
-      />
-      <Field label="To" value={role} onInput={(value) => setRole(value as Role)} options={Object.keys(ROLES)} />
+      <Field label="Permission" value={permission} onInput={setPermission} options={['allow', 'deny']} />
+      <Field label="To" value={role} onInput={setRole} options={Object.keys(ROLES)} />
       {type !== 'cluster' && (
         <Field label="Name" value={nameText} onInput={setName} hint="A trailing * matches by prefix." />
       )}

@@ -160,7 +160,7 @@ function usePreview(
 }
 
 /** Label and input of a form, with a hint below. */
-export function Field({
+export function Field<Value extends string = string>({
   label,
   value,
   onInput,
@@ -170,8 +170,8 @@ export function Field({
   options,
 }: {
   readonly label: string
-  readonly value: string
-  readonly onInput: (value: string) => void
+  readonly value: Value
+  readonly onInput: (value: Value) => void
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'number' | 'password' | 'multiline'
   /** The height of a multiline input. */
@@ -179,6 +179,7 @@ export function Field({
   /** The options of a select input. */
   readonly options?: readonly string[] | undefined
 }) {
+  const onText = (text: string): void => onInput(text as Value)
   const id = `field-${label.toLowerCase().replace(/\W+/g, '-')}`
   return (
     <>
@@ -189,7 +190,7 @@ export function Field({
           rows={rows}
           value={value}
           spellcheck={false}
-          onInput={(event) => onInput(event.currentTarget.value)}
+          onInput={(event) => onText(event.currentTarget.value)}
         />
       ) : options === undefined ? (
         <TextInput
@@ -197,28 +198,12 @@ export function Field({
           type={type}
           value={value}
           autocomplete={type === 'password' ? 'new-password' : 'off'}
-          onInput={onInput}
+          onInput={onText}
         />
       ) : (
-        <Select id={id} choices={options} value={value} onChoose={onInput} />
+        <Select id={id} choices={options} value={value} onChoose={onText} />
       )}
       {hint && <span class="dim">{hint}</span>}
     </>
-  )
-}
-
-export function Checkbox({
-  label,
-  isChecked,
-  onChange,
-}: {
-  readonly label: string
-  readonly isChecked: boolean
-  readonly onChange: (isChecked: boolean) => void
-}) {
-  return (
-    <label class="option">
-      <input type="checkbox" checked={isChecked} onChange={(event) => onChange(event.currentTarget.checked)} /> {label}
-    </label>
   )
 }

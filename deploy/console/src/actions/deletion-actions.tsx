@@ -6,7 +6,8 @@ import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Time } from '../parts/basics.tsx'
-import { Action, Checkbox, Field, openConfirmation, type Preview } from './action.tsx'
+import { Checkbox } from '../parts/controls.tsx'
+import { Action, Field, openConfirmation, type Preview } from './action.tsx'
 
 export function openDeleteTopic(topic: Topic): void {
   openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)

@@ -62,7 +62,7 @@ function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly c
       <Field
         label="Format"
         value={format}
-        onInput={(text) => setFormat(text as Format)}
+        onInput={setFormat}
         options={FORMATS}
         hint={format === 'schema' && `JSON, encoded with the latest version of ${valueSubject}.`}
       />

@@ -13,10 +13,11 @@ export interface PartitionProps {
   readonly details: PartitionDetails
 }
 
-export function openTransfer(props: PartitionProps): void {
-  openDialog(`Transfer leadership of ${props.topic}, partition ${props.details.partition}`, () => (
-    <Transfer {...props} />
-  ))
+const FORMS = { 'Transfer leadership': Transfer, 'Move replicas': Move, 'Delete records': DeleteRecords }
+
+export function openPartitionAction(action: keyof typeof FORMS, props: PartitionProps): void {
+  const Form = FORMS[action]
+  openDialog(`${action} of ${props.topic}, partition ${props.details.partition}`, () => <Form {...props} />)
 }
 
 function Transfer({ topic, details: { partition, replicas, leaderId } }: PartitionProps) {
@@ -50,10 +51,6 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
   )
 }
 
-export function openMove(props: PartitionProps): void {
-  openDialog(`Move replicas of ${props.topic}, partition ${props.details.partition}`, () => <Move {...props} />)
-}
-
 function Move({ topic, details: { partition, replicas, logBytes, tiers } }: PartitionProps) {
   const current = replicas.map(({ brokerId }) => brokerId)
   const [brokerIdsText, setTyped] = useState(current.join(','))
@@ -85,12 +82,6 @@ function Move({ topic, details: { partition, replicas, logBytes, tiers } }: Part
       <Field label="To brokers" value={brokerIdsText} onInput={setTyped} hint="The preferred leader comes first." />
     </Action>
   )
-}
-
-export function openDeleteRecords(props: PartitionProps): void {
-  openDialog(`Delete records of ${props.topic}, partition ${props.details.partition}`, () => (
-    <DeleteRecords {...props} />
-  ))
 }
 
 function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset, tiers } }: PartitionProps) {

@@ -53,12 +53,7 @@ function SetQuota({ existing }: { readonly existing: Quota | null }) {
     >
       {existing === null && (
         <>
-          <Field
-            label="Applies to"
-            value={kind}
-            onInput={(next) => setKind(next as EntityKind)}
-            options={Object.keys(ENTITY_FIELDS)}
-          />
+          <Field label="Applies to" value={kind} onInput={setKind} options={Object.keys(ENTITY_FIELDS)} />
           {fields.map((field) => (
             <Field
               key={field}

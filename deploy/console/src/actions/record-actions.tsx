@@ -6,8 +6,9 @@ import { requestLine } from '../api/operations.ts'
 import { useEncodedParts } from '../api/registry.ts'
 import { mayDoOnTopic, usesExternalRegistry } from '../api/session.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
+import { Checkbox } from '../parts/controls.tsx'
 import { newRecordText, parseNewRecord, type RecordSubjects, type TextRecord } from '../records/new-record.ts'
-import { Action, Checkbox, Field, lossPreview, type Preview, unknownSubjectsPreview } from './action.tsx'
+import { Action, Field, lossPreview, type Preview, unknownSubjectsPreview } from './action.tsx'
 
 const PARTS = ['key', 'value'] as const
 const AUTOMATIC = 'automatic'

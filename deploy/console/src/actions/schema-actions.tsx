@@ -6,7 +6,7 @@ import { callRegistry, configPath, type Schema, type SchemaReference, subjectPat
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl } from '../frame/router.ts'
 import { Warnings } from '../parts/basics.tsx'
-import { Action, Field, openConfirmation, type Preview } from './action.tsx'
+import { Action, Field, lossPreview, openConfirmation, type Preview } from './action.tsx'
 
 const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON']
 const DEFAULT_LEVEL = 'registry default'
@@ -94,41 +94,33 @@ function parseReference(line: string): SchemaReference | null {
 }
 
 /** @param subject null for the registry's default. */
-export function openSetCompatibility(subject: string | null, level: string): void {
+export function openSetCompatibility(subject: string | null, initialLevel: string): void {
   const title = subject === null ? 'Change the default compatibility' : `Change the compatibility of ${subject}`
-  openDialog(title, () => <SetCompatibility subject={subject} initialLevel={level} />)
-}
-
-function SetCompatibility({
-  subject,
-  initialLevel,
-}: {
-  readonly subject: string | null
-  readonly initialLevel: string
-}) {
-  const [level, setLevel] = useState(initialLevel)
-  const isDefault = level === DEFAULT_LEVEL
-  const text = LEVEL_EFFECTS[level] ?? "The subject uses the registry's default level."
-  const apply = (): Promise<unknown> =>
-    isDefault
-      ? callRegistry('DELETE', configPath(subject)).catch(ignoreNotFound)
-      : callRegistry('PUT', configPath(subject), { compatibility: level })
-  return (
-    <Action
-      previewKey={level}
-      preview={async () => ({ text, tone: level === 'NONE' ? 'warn' : null })}
-      cliArgs={['schema', 'compatibility', subject ?? false, ...(isDefault ? ['--unset'] : ['--set', level])]}
-      submitLabel="Change"
-      onSubmit={apply}
-    >
-      <Field
-        label="Level"
-        value={level}
-        onInput={setLevel}
-        options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
-      />
-    </Action>
-  )
+  openDialog(title, () => {
+    const [level, setLevel] = useState(initialLevel)
+    const isDefault = level === DEFAULT_LEVEL
+    const text = LEVEL_EFFECTS[level] ?? "The subject uses the registry's default level."
+    const apply = (): Promise<unknown> =>
+      isDefault
+        ? callRegistry('DELETE', configPath(subject)).catch(ignoreNotFound)
+        : callRegistry('PUT', configPath(subject), { compatibility: level })
+    return (
+      <Action
+        previewKey={level}
+        preview={async () => ({ text, tone: level === 'NONE' ? 'warn' : null })}
+        cliArgs={['schema', 'compatibility', subject ?? false, ...(isDefault ? ['--unset'] : ['--set', level])]}
+        submitLabel="Change"
+        onSubmit={apply}
+      >
+        <Field
+          label="Level"
+          value={level}
+          onInput={setLevel}
+          options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
+        />
+      </Action>
+    )
+  })
 }
 
 /** A subject without a level of its own already has the default. */
@@ -142,12 +134,9 @@ function ignoreNotFound(error: unknown): void {
  */
 export function openDeleteSchema(subject: string, version: number | null, isPermanent: boolean): void {
   const path = version === null ? subjectPath(subject) : `${subjectPath(subject)}/versions/${version}`
+  const loss = 'Records with a schema that no other version has can no longer be decoded. This cannot be undone.'
   const preview: Preview = isPermanent
-    ? {
-        text: 'Records with a schema that no other version has can no longer be decoded. This cannot be undone.',
-        tone: 'bad',
-        confirm: subject,
-      }
+    ? lossPreview(loss, subject)
     : { text: 'Producers can no longer select it. Existing records are still decoded.', tone: 'warn' }
   const remove = async (): Promise<void> => {
     await callRegistry('DELETE', `${path}?permanent=${isPermanent}`)

@@ -50,20 +50,9 @@ export function mayDoOnTopic(topic: Topic | null, right: NonNullable<Topic['righ
   return allowsChanges() && topic?.rights?.includes(right) === true
 }
 
-export function mayAlterCluster(): boolean {
-  return allowsChanges() && current.value!.rights.includes('alter-cluster')
-}
-
-export function mayAlterClusterConfigs(): boolean {
-  return allowsChanges() && current.value!.rights.includes('alter-cluster-configs')
-}
-
-export function mayChangeSchemas(): boolean {
-  return allowsChanges() && current.value!.rights.includes('change-schemas')
-}
-
-export function mayCreateTopics(): boolean {
-  return allowsChanges() && current.value!.rights.includes('create-topics')
+/** Whether to offer an action that needs a permission on the cluster. */
+export function mayDo(right: Session['rights'][number]): boolean {
+  return allowsChanges() && current.value!.rights.includes(right)
 }
 
 /** Whether the broker decodes records with another registry than the one that the console shows. */

@@ -27,7 +27,12 @@ export class Source<Data> {
   readonly #data = signal<Data | null>(null)
   readonly #error = signal<ApiError | null>(null)
   readonly #isFresh = signal(false)
-  readonly #currentData = computed(() => (this.isStale ? withoutRates(this.#data.value) : this.#data.value))
+  /** The last response; null before the first, and after an error that is not retriable. */
+  readonly data: ReadonlySignal<Data | null> = computed(() =>
+    this.isStale ? withoutRates(this.#data.value) : this.#data.value,
+  )
+  /** The error of the last request, if the broker rejected it. */
+  readonly error: ReadonlySignal<ApiError | null> = this.#error
   readonly #interval: Interval<Data>
   #subscriberCount = 0
   #timer: ReturnType<typeof setTimeout> | undefined
@@ -39,19 +44,9 @@ export class Source<Data> {
     this.#interval = interval
   }
 
-  /** The last response; null before the first, and after an error that is not retriable. */
-  get data(): ReadonlySignal<Data | null> {
-    return this.#currentData
-  }
-
   /** Whether the data may no longer be true. A component that reads this is re-rendered when it changes. */
   get isStale(): boolean {
     return outage.value !== null || !this.#isFresh.value
-  }
-
-  /** The error of the last request, if the broker rejected it. */
-  get error(): ReadonlySignal<ApiError | null> {
-    return this.#error
   }
 
   get isUsed(): boolean {

@@ -11,7 +11,7 @@ import { now, outage, retryNow } from '../api/connection.ts'
 import { reloadAllTabs, session, sessionError } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { timeWithSecondsText } from '../format/times.ts'
-import { PageHead, SeverityMark, StatusMessage } from '../parts/basics.tsx'
+import { joined, PageHead, SeverityMark, StatusMessage, tabLinks } from '../parts/basics.tsx'
 import { QuietButton, Select } from '../parts/controls.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
@@ -97,13 +97,7 @@ function NavigationBar({ cluster }: { readonly cluster: Cluster | null }) {
   return (
     <header class="bar">
       <Brand name={cluster?.name || 'Stratalog'} />
-      <nav aria-label="Pages">
-        {PAGES.map(({ path, name }) => (
-          <a key={path} href={pageUrl(path === '' ? [] : [path])} aria-current={path === page ? 'page' : undefined}>
-            {name}
-          </a>
-        ))}
-      </nav>
+      <nav aria-label="Pages">{tabLinks(PAGES.map(({ path, name }) => [name, pageUrl([path]), path === page]))}</nav>
       <span class="grow" />
       {problems.length > 0 && page !== '' && (
         <a href={pageUrl([])} class={isUrgent ? 'alarm bad' : 'alarm'}>
@@ -135,18 +129,15 @@ function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
           {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${formatDuration(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <QuietButton text="Try now" onClick={retryNow} />
           {others.length > 0 && ' Or open the console of '}
-          {others.slice(0, 3).map(({ brokerId, host, port }, index) => (
-            <span key={brokerId}>
-              {index > 0 && ', '}
-              <a href={`${location.protocol}//${host?.includes(':') ? `[${host}]` : host}:${port}/`}>
-                broker {brokerId}
-              </a>
-            </span>
-          ))}
+          {joined(others.slice(0, 3).map(consoleLink))}
         </p>
       )}
     </div>
   )
+}
+
+function consoleLink({ brokerId, host, port }: Cluster['brokers'][number]) {
+  return <a href={`${location.protocol}//${host?.includes(':') ? `[${host}]` : host}:${port}/`}>broker {brokerId}</a>
 }
 
 const THEMES = [['auto', 'system'], 'light', 'dark'] as const

@@ -1,6 +1,6 @@
 /** The dialog that lists the keyboard shortcuts and can disable the single-letter ones. */
 import { Pairs } from '../parts/basics.tsx'
-import { Button } from '../parts/controls.tsx'
+import { Button, Checkbox } from '../parts/controls.tsx'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { singleKeyShortcuts } from './preferences.ts'
 
@@ -25,20 +25,15 @@ function ShortcutList() {
     <>
       <Pairs pairs={SHORTCUTS.map(([keys, action]) => [<kbd>{keys}</kbd>, action])} />
       <p>
-        <label>
-          <input
-            type="checkbox"
-            checked={singleKeyShortcuts.value === 'on'}
-            onChange={(event) => {
-              singleKeyShortcuts.value = event.currentTarget.checked ? 'on' : 'off'
-            }}
-          />{' '}
-          Single-key shortcuts
-        </label>
+        <Checkbox label="Single-key shortcuts" isChecked={singleKeyShortcuts.value === 'on'} onChange={setSingleKeys} />
       </p>
       <div class="actions">
         <Button text="Close" onClick={closeDialog} />
       </div>
     </>
   )
+}
+
+function setSingleKeys(isOn: boolean): void {
+  singleKeyShortcuts.value = isOn ? 'on' : 'off'
 }

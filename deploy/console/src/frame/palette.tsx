@@ -132,7 +132,7 @@ function useNonTopicTargets(): readonly Target[] {
       name: `Broker ${brokerId}`,
       address: brokerPageUrl(brokerId),
     })),
-    ...PAGES.map(({ path, name }) => ({ kind: 'page', name, address: pageUrl(path === '' ? [] : [path]) })),
+    ...PAGES.map(({ path, name }) => ({ kind: 'page', name, address: pageUrl([path]) })),
   ]
 }
 

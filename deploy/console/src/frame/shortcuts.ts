@@ -29,7 +29,7 @@ function onKey(event: KeyboardEvent): void {
   if (awaitsPageKey) {
     awaitsPageKey = false
     const page = PAGES.find((each) => each.key === key)
-    if (page !== undefined) navigate(pageUrl(page.path === '' ? [] : [page.path]))
+    if (page !== undefined) navigate(pageUrl([page.path]))
     return
   }
   const action = ACTIONS[key]

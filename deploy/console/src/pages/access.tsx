@@ -5,11 +5,11 @@ import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword, userNameOf 
 import { openRemoveQuota, openSetQuota } from '../actions/quota-actions.tsx'
 import { callApi } from '../api/client.ts'
 import type { Parameters } from '../api/operations.ts'
-import { mayAlterCluster, mayAlterClusterConfigs } from '../api/session.ts'
+import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { quotaOwner, quotaValue } from '../format/quotas.ts'
 import { PageHead, SectionHead } from '../parts/basics.tsx'
-import { Button, QuietButton, Select, ShortInput } from '../parts/controls.tsx'
+import { Button, ItemButton, QuietButton, Select, ShortInput } from '../parts/controls.tsx'
 import { Section } from '../parts/section.tsx'
 import { FirstStep } from '../parts/shell.tsx'
 import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
@@ -27,18 +27,18 @@ const ACL_COLUMNS: readonly TableColumn<Acl>[] = [
   )),
   column('On', 'name', resourceText),
   column('From', 'p2 dim', ({ host }) => (host === '*' ? 'any address' : host)),
-  column(hidden('Remove'), 'num', (acl) => mayAlterCluster() && <AclButton acl={acl} />),
+  column(hidden('Remove'), 'num', (acl) => mayDo('alter-cluster') && removeButton(acl)),
 ]
 const USER_COLUMNS: readonly TableColumn<User>[] = [
   column('User', '', ({ name }) => name),
   column('Logs in with', 'p2 dim', ({ mechanisms }) => mechanisms.join(', ')),
-  column(hidden('Change'), 'num', ({ name }) => mayAlterCluster() && <UserButtons name={name} />),
+  column(hidden('Change'), 'num', ({ name }) => mayDo('alter-cluster') && <UserButtons name={name} />),
 ]
 const QUOTA_COLUMNS: readonly TableColumn<Quota>[] = [
   column('For', '', quotaOwner),
   column('Limit', '', ({ key }) => <code>{key}</code>),
   column('Per second and broker', 'num', quotaValue),
-  column(hidden('Change'), 'num', (quota) => mayAlterClusterConfigs() && <QuotaButtons quota={quota} />),
+  column(hidden('Change'), 'num', (quota) => mayDo('alter-cluster-configs') && <QuotaButtons quota={quota} />),
 ]
 
 export function AccessPage() {
@@ -49,16 +49,16 @@ export function AccessPage() {
     <>
       <PageHead title="Access">
         <span class="grow" />
-        {mayAlterCluster() && <Button text="Allow or deny…" onClick={openAddAcl} />}
+        {mayDo('alter-cluster') && <Button text="Allow or deny…" onClick={openAddAcl} />}
       </PageHead>
       <AccessCheck />
       <Section source={acls}>{(list) => <Acls list={list} />}</Section>
       <SectionHead title="Users with a password">
-        {mayAlterCluster() && <QuietButton text="Add a user…" onClick={() => openSetPassword(null)} />}
+        {mayDo('alter-cluster') && <QuietButton text="Add a user…" onClick={() => openSetPassword(null)} />}
       </SectionHead>
       <Section source={users}>{(list) => <Users users={list.users} />}</Section>
       <SectionHead title="Quotas">
-        {mayAlterClusterConfigs() && <QuietButton text="Set a quota…" onClick={() => openSetQuota(null)} />}
+        {mayDo('alter-cluster-configs') && <QuietButton text="Set a quota…" onClick={() => openSetQuota(null)} />}
       </SectionHead>
       <Section source={quotas}>{(list) => <Quotas quotas={list.quotas} />}</Section>
     </>
@@ -136,12 +136,6 @@ function Acls({ list: { acls } }: { readonly list: AclList }) {
   return <Table label="ACLs" columns={ACL_COLUMNS} items={acls} keyOf={JSON.stringify} />
 }
 
-function AclButton({ acl }: { readonly acl: Acl }) {
-  return (
-    <QuietButton text="Remove" aria-label={`Remove an ACL of ${acl.principal}`} onClick={() => openRemoveAcl(acl)} />
-  )
-}
-
 export function resourceText({ resourceType, pattern, resourceName }: Acl) {
   if (resourceType === 'cluster') return <>the cluster</>
   if (resourceName === '*') return <>every {resourceType}</>
@@ -153,6 +147,10 @@ export function resourceText({ resourceType, pattern, resourceName }: Acl) {
   )
 }
 
+function removeButton(acl: Acl) {
+  return <ItemButton text="Remove" item={`an ACL of ${acl.principal}`} onClick={() => openRemoveAcl(acl)} />
+}
+
 function Users({ users }: { readonly users: readonly User[] }) {
   if (users.length === 0) return <p class="dim">None. Certificates and tokens need no entry here.</p>
   return <Table label="Users" columns={USER_COLUMNS} items={users} keyOf={({ name }) => name} />
@@ -161,8 +159,8 @@ function Users({ users }: { readonly users: readonly User[] }) {
 function UserButtons({ name }: { readonly name: string }) {
   return (
     <>
-      <QuietButton text="New password" aria-label={`New password for ${name}`} onClick={() => openSetPassword(name)} />{' '}
-      <QuietButton text="Remove" aria-label={`Remove ${name}`} onClick={() => openRemoveUser(name)} />
+      <ItemButton text="New password" item={`for ${name}`} onClick={() => openSetPassword(name)} />{' '}
+      <ItemButton text="Remove" item={name} onClick={() => openRemoveUser(name)} />
     </>
   )
 }
@@ -176,8 +174,8 @@ function QuotaButtons({ quota }: { readonly quota: Quota }) {
   const name = `${quota.key} of ${quotaOwner(quota)}`
   return (
     <>
-      <QuietButton text="Change" aria-label={`Change ${name}`} onClick={() => openSetQuota(quota)} />{' '}
-      <QuietButton text="Remove" aria-label={`Remove ${name}`} onClick={() => openRemoveQuota(quota)} />
+      <ItemButton text="Change" item={name} onClick={() => openSetQuota(quota)} />{' '}
+      <ItemButton text="Remove" item={name} onClick={() => openRemoveQuota(quota)} />
     </>
   )
 }

@@ -15,29 +15,24 @@ import { TextInput } from '../parts/controls.tsx'
 import { toSentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 
-const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a group’s offset…'] as const
-
 export function StartPositionMenu({ topic, partition }: { readonly topic: string; readonly partition: number | null }) {
-  const choose = (choice: string): void => {
-    if (choice === CHOICES[0]) navigate(withCurrentQuery(topicPageUrl(topic), { before: null }))
-    else if (choice === CHOICES[1]) void applyAtOnce('Oldest record', openOldest(topic, partition))
-    else if (choice === CHOICES[2])
-      openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => urlForTime(topic, text))
-    else if (choice === CHOICES[3]) {
-      openPrompt('Go to an offset', 'Partition@offset', `${partition ?? 0}@0`, (text) => urlForOffset(topic, text))
-    } else void openGroupPrompt(topic)
+  const timePrompt = { label: 'Time, or how long ago', initialText: '10 min ago', resolveUrl: urlForTime }
+  const offsetPrompt = { label: 'Partition@offset', initialText: `${partition ?? 0}@0`, resolveUrl: urlForOffset }
+  const actions: Readonly<Record<string, () => unknown>> = {
+    Newest: () => navigate(withCurrentQuery(topicPageUrl(topic), { before: null })),
+    Oldest: () => applyAtOnce('Oldest record', openOldest(topic, partition)),
+    'At a time…': () => openPrompt('Go to a time', topic, timePrompt),
+    'At an offset…': () => openPrompt('Go to an offset', topic, offsetPrompt),
+    'At a group’s offset…': () => openGroupPrompt(topic),
+  }
+  const onChange = ({ currentTarget: menu }: { readonly currentTarget: HTMLSelectElement }): void => {
+    const action = actions[menu.value]!
+    menu.value = 'Newest'
+    action()
   }
   return (
-    <select
-      aria-label="Begin"
-      value={CHOICES[0]}
-      onChange={(event) => {
-        const { value } = event.currentTarget
-        event.currentTarget.value = CHOICES[0]
-        choose(value)
-      }}
-    >
-      {CHOICES.map((choice) => (
+    <select aria-label="Begin" value="Newest" onChange={onChange}>
+      {Object.keys(actions).map((choice) => (
         <option key={choice}>{choice}</option>
       ))}
     </select>
@@ -75,7 +70,8 @@ async function urlForOffset(topic: string, text: string): Promise<string> {
 async function openGroupPrompt(topic: string): Promise<void> {
   const response = await callApi('listTopicGroups', { topic }).catch(() => null)
   const names = (response?.groups ?? []).map(({ group }) => group)
-  openPrompt('Go to the offset of a group', 'Group', names[0] ?? '', (group) => urlForGroupOffset(topic, group), names)
+  const prompt = { label: 'Group', initialText: names[0] ?? '', resolveUrl: urlForGroupOffset, choices: names }
+  openPrompt('Go to the offset of a group', topic, prompt)
 }
 
 /** Returns the URL of the committed offset in the partition where the group lags most. */
@@ -88,37 +84,24 @@ async function urlForGroupOffset(topic: string, group: string): Promise<string> 
   return recordPageUrl(topic, mostLagging.partition, mostLagging.committedOffset!)
 }
 
-type ResolveUrl = (text: string) => Promise<string>
-
-function openPrompt(
-  title: string,
-  label: string,
-  initialText: string,
-  resolveUrl: ResolveUrl,
-  choices?: readonly string[],
-): void {
-  openDialog(title, () => (
-    <Prompt label={label} initialText={initialText} resolveUrl={resolveUrl} choices={choices ?? null} />
-  ))
-}
-
-function Prompt({
-  label,
-  initialText,
-  resolveUrl,
-  choices,
-}: {
+interface PromptProps {
   readonly label: string
   readonly initialText: string
-  readonly resolveUrl: ResolveUrl
-  readonly choices: readonly string[] | null
-}) {
+  readonly resolveUrl: (topic: string, text: string) => Promise<string>
+  readonly choices?: readonly string[]
+}
+
+function openPrompt(title: string, topic: string, props: PromptProps): void {
+  openDialog(title, () => <Prompt topic={topic} {...props} />)
+}
+
+function Prompt({ topic, label, initialText, resolveUrl, choices = [] }: PromptProps & { readonly topic: string }) {
   const [text, setText] = useState(initialText)
   const [problem, setProblem] = useState<string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     try {
-      const url = await resolveUrl(text.trim())
+      const url = await resolveUrl(topic, text.trim())
       closeDialog()
       navigate(url)
     } catch (error) {
@@ -130,13 +113,11 @@ function Prompt({
       <div class="form">
         <label for="place">{label}</label>
         <TextInput id="place" list="places" value={text} onInput={setText} />
-        {choices !== null && (
-          <datalist id="places">
-            {choices.map((choice) => (
-              <option key={choice} value={choice} />
-            ))}
-          </datalist>
-        )}
+        <datalist id="places">
+          {choices.map((choice) => (
+            <option key={choice} value={choice} />
+          ))}
+        </datalist>
       </div>
       <div role="status">{problem !== null && <StatusMessage tone="bad">{problem}</StatusMessage>}</div>
       <FormButtons submit="Go" />

@@ -1,23 +1,31 @@
 /** The table of brokers, with their state, disk usage and load. */
 import type { Broker } from '@stratalog/proto/http-api'
+import type { ComponentChildren } from 'preact'
 import { integerOrUnknown, percent, UNKNOWN } from '../format/numbers.ts'
 import { brokerPageUrl } from '../frame/router.ts'
 import { Age, Amount, BytesPerSecond, Since } from '../parts/basics.tsx'
-import { hidden, TableFrame } from '../parts/table.tsx'
+import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
 
-// The CSS classes `p2` and `p3` mark lower-priority content, which is hidden on narrow screens.
-const COLUMNS = [
-  { name: 'Broker' },
-  { name: 'State' },
-  { name: 'Leaders', kind: 'num' },
-  { name: 'Replicas', kind: 'num p2' },
-  { name: 'Disk', kind: 'num' },
-  { name: hidden('Disk usage as a bar'), kind: 'p2' },
-  { name: 'In', kind: 'num p3' },
-  { name: 'Out', kind: 'num p3' },
-  { name: 'Rack', kind: 'p3' },
-  { name: 'Uptime', kind: 'num p2' },
+const COLUMNS: readonly TableColumn<Broker>[] = [
+  column('Broker', '', ({ brokerId, host, port }) => (
+    <a href={brokerPageUrl(brokerId)}>
+      {brokerId}
+      {host !== null && <span class="dim p2">{` ${host}:${port}`}</span>}
+    </a>
+  )),
+  column('State', '', stateCell),
+  column('Leaders', 'num', (broker) => ifReachable(broker, integerOrUnknown(broker.leaderCount))),
+  column('Replicas', 'num p2', ({ replicaCount }) => integerOrUnknown(replicaCount)),
+  column('Disk', 'num', (broker) => ifReachable(broker, diskCell(diskUsedFraction(broker)))),
+  column(hidden('Disk usage as a bar'), 'p2', (broker) => {
+    const fraction = broker.state === 'unreachable' ? null : diskUsedFraction(broker)
+    return fraction !== null && <FractionBar fraction={fraction} isWarning={fraction >= NEARLY_FULL_FRACTION} />
+  }),
+  column('In', 'num p3', (broker) => ifReachable(broker, <BytesPerSecond value={broker.bytesInPerSecond} />)),
+  column('Out', 'num p3', (broker) => ifReachable(broker, <BytesPerSecond value={broker.bytesOutPerSecond} />)),
+  column('Rack', 'p3', ({ rack }) => rack || UNKNOWN),
+  column('Uptime', 'num p2', (broker) => ifReachable(broker, <Age atMs={broker.startedAtMs} />)),
 ]
 const NEARLY_FULL_FRACTION = 0.9
 
@@ -27,13 +35,8 @@ export function diskUsedFraction({ diskBytes, diskFreeBytes }: Broker): number |
 }
 
 export function BrokerTable({ brokers }: { readonly brokers: readonly Broker[] }) {
-  return (
-    <TableFrame label="Brokers" columns={COLUMNS}>
-      {brokers.map((broker) => (
-        <BrokerRow key={broker.brokerId} broker={broker} />
-      ))}
-    </TableFrame>
-  )
+  const toneOf = ({ state }: Broker): string => (state === 'unreachable' ? 'warn' : '')
+  return <Table label="Brokers" columns={COLUMNS} items={brokers} keyOf={({ brokerId }) => brokerId} toneOf={toneOf} />
 }
 
 function stateText({ state, isDrained, isDecommissioning, leaderCount }: Broker): string {
@@ -41,43 +44,22 @@ function stateText({ state, isDrained, isDecommissioning, leaderCount }: Broker)
   return isDecommissioning ? 'decommissioning, unreachable' : isDrained ? 'drained, unreachable' : state
 }
 
-function BrokerRow({ broker }: { readonly broker: Broker }) {
-  const { brokerId, host, port, state, rack, unreachableSinceAtMs } = broker
-  const isUnreachable = state === 'unreachable'
-  const usedFraction = isUnreachable ? null : diskUsedFraction(broker)
-  const isNearlyFull = usedFraction !== null && usedFraction >= NEARLY_FULL_FRACTION
-  return (
-    <tr class={isUnreachable ? 'warn' : ''}>
-      <td>
-        <a href={brokerPageUrl(brokerId)}>
-          {brokerId}
-          {host !== null && (
-            <span class="dim p2">
-              {' '}
-              {host}:{port}
-            </span>
-          )}
-        </a>
-      </td>
-      <td>
-        {stateText(broker)}
-        {broker.isStandby && ', standby'}
-        {isUnreachable && unreachableSinceAtMs !== null && (
-          <span class="dim p2">
-            <Since atMs={unreachableSinceAtMs} />
-          </span>
-        )}
-      </td>
-      <td class="num">{isUnreachable ? UNKNOWN : integerOrUnknown(broker.leaderCount)}</td>
-      <td class="num p2">{integerOrUnknown(broker.replicaCount)}</td>
-      <td class={isNearlyFull ? 'num warn-text' : 'num'}>
-        {usedFraction === null ? UNKNOWN : <Amount quantity={{ text: percent(usedFraction), unit: '%' }} />}
-      </td>
-      <td class="p2">{usedFraction !== null && <FractionBar fraction={usedFraction} isWarning={isNearlyFull} />}</td>
-      <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesInPerSecond} />}</td>
-      <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesOutPerSecond} />}</td>
-      <td class="p3">{rack || UNKNOWN}</td>
-      <td class="num p2">{isUnreachable ? UNKNOWN : <Age atMs={broker.startedAtMs} />}</td>
-    </tr>
+function stateCell(broker: Broker) {
+  const sinceAtMs = broker.state === 'unreachable' ? broker.unreachableSinceAtMs : null
+  const since = (
+    <span class="dim p2">
+      <Since atMs={sinceAtMs} />
+    </span>
   )
+  return [stateText(broker), broker.isStandby && ', standby', sinceAtMs !== null && since]
+}
+
+function diskCell(usedFraction: number | null) {
+  if (usedFraction === null) return UNKNOWN
+  const amount = <Amount quantity={{ text: percent(usedFraction), unit: '%' }} />
+  return usedFraction >= NEARLY_FULL_FRACTION ? <span class="warn-text">{amount}</span> : amount
+}
+
+function ifReachable({ state }: Broker, content: ComponentChildren): ComponentChildren {
+  return state === 'unreachable' ? UNKNOWN : content
 }

@@ -5,7 +5,7 @@ import { openCancelDecommission, openDecommission, openDrain, openUndrain } from
 import { applyAtOnce } from '../actions/change-failure.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
-import { mayAlterCluster } from '../api/session.ts'
+import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, shortBytes } from '../format/numbers.ts'
 import { LazySites } from '../frame/lazy.tsx'
@@ -17,7 +17,7 @@ import { CliCommand } from '../parts/shell.tsx'
 import { column, ReplicaTable, type TableColumn } from '../parts/table.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
 import { hasValues } from '../plots/scale.ts'
-import { TimePlot, useHistory } from '../plots/time-plot.tsx'
+import { TimePlot, type TimePlotProps, useHistory } from '../plots/time-plot.tsx'
 import { BrokerTable } from './broker-table.tsx'
 import { toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
@@ -112,7 +112,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
           <BrokerPlots brokerId={brokerId} />
         </>
       )}
-      {mayAlterCluster() && <BrokerButtons broker={broker} />}
+      {mayDo('alter-cluster') && <BrokerButtons broker={broker} />}
     </section>
   )
 }
@@ -161,7 +161,7 @@ function BalanceSection() {
               {obstacle !== null && toSentence(obstacle)}{' '}
               {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
             </p>
-            {mayAlterCluster() && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
+            {mayDo('alter-cluster') && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
           </>
         )}
       </Section>
@@ -189,25 +189,17 @@ function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
     <Section source={source} rows={5}>
       {({ endAtMs, bytesInPerSecond, bytesOutPerSecond, writeP99Ms }) => (
         <>
-          {[
-            { title: 'Written by clients, last hour', values: bytesInPerSecond },
-            { title: 'Read by clients', values: bytesOutPerSecond },
-          ]
-            .filter(({ values }) => hasValues(values))
-            .map(({ title, values }) => (
-              <TimePlot
-                key={title}
-                title={title}
-                values={values}
-                endAtMs={endAtMs}
-                measure="bytes"
-                formatValue={(value, isShort) => `${isShort ? shortBytes(value) : bytesText(value)}/s`}
-                height={64}
-              />
-            ))}
+          {byteRatePlot('Written by clients, last hour', bytesInPerSecond, endAtMs)}
+          {byteRatePlot('Read by clients', bytesOutPerSecond, endAtMs)}
           {hasValues(writeP99Ms) && <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} showsTimeLabels />}
         </>
       )}
     </Section>
   )
+}
+
+function byteRatePlot(title: string, values: TimePlotProps['values'], endAtMs: number) {
+  if (!hasValues(values)) return null
+  const format = (value: number, isShort: boolean): string => `${isShort ? shortBytes(value) : bytesText(value)}/s`
+  return <TimePlot title={title} values={values} endAtMs={endAtMs} measure="bytes" formatValue={format} height={64} />
 }

@@ -7,7 +7,7 @@ import { allowsChanges } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
 import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
-import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
+import { Age, Duration, joined, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Button, QuietButton } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { Cells, column, hidden, type TableColumn, TableFrame } from '../parts/table.tsx'
@@ -80,13 +80,7 @@ function QueueLinks({ details: { group, queues, workerCount } }: { readonly deta
   return (
     <StatusMessage>
       A queue group with {counted(workerCount, 'connected worker')}. Its jobs, dead letters and controls are in{' '}
-      {queues.map((queue, index) => (
-        <span key={queue}>
-          {index > 0 && ', '}
-          <a href={queuePageUrl(queue, group)}>queue {queue}</a>
-        </span>
-      ))}
-      .
+      {joined(queues.map((queue) => <a href={queuePageUrl(queue, group)}>queue {queue}</a>))}.
     </StatusMessage>
   )
 }
@@ -204,36 +198,15 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
           ))}
       </SectionHead>
       <TableFrame label="Partitions by member" columns={[{ name: 'Member' }, ...columns]} className="owners">
-        {owners.map((owner) => {
-          const ownedPartitions = partitions.filter(({ ownerMemberId }) => ownerMemberId === (owner?.memberId ?? null))
-          if (ownedPartitions.length === 0 && owner === null) return null
-          return (
-            <OwnerRows
-              key={owner?.memberId ?? ''}
-              owner={owner}
-              partitions={ownedPartitions}
-              details={details}
-              columns={columns}
-            />
-          )
-        })}
+        {owners.map((owner) => ownerRows(owner, details, columns))}
       </TableFrame>
     </>
   )
 }
 
-function OwnerRows({
-  owner,
-  partitions,
-  details,
-  columns,
-}: {
-  readonly owner: GroupMember | null
-  readonly partitions: readonly GroupPartition[]
-  readonly details: GroupDetails
-  /** Whether to show a topic column, because the group reads several topics. */
-  readonly columns: readonly TableColumn<GroupPartition>[]
-}) {
+function ownerRows(owner: GroupMember | null, details: GroupDetails, columns: readonly TableColumn<GroupPartition>[]) {
+  const partitions = details.partitions.filter(({ ownerMemberId }) => ownerMemberId === (owner?.memberId ?? null))
+  if (partitions.length === 0 && owner === null) return null
   const head = (
     <th scope="rowgroup" rowSpan={Math.max(1, partitions.length)} class="owner">
       {owner === null ? (
@@ -249,7 +222,7 @@ function OwnerRows({
   )
   if (partitions.length === 0) {
     return (
-      <tr class="first">
+      <tr key={owner?.memberId} class="first">
         {head}
         <td colSpan={columns.length} class="dim">
           no partitions
@@ -257,24 +230,20 @@ function OwnerRows({
       </tr>
     )
   }
-  return (
-    <>
-      {partitions.map((partition, index) => {
-        const isStuck = details.stalls.some(
-          (stall) => stall.isStuck && stall.topic === partition.topic && stall.partition === partition.partition,
-        )
-        return (
-          <tr
-            key={`${partition.topic} ${partition.partition}`}
-            class={`${isStuck ? 'bad' : ''} ${index === 0 ? 'first' : ''}`}
-          >
-            {index === 0 && head}
-            <Cells columns={columns} item={partition} />
-          </tr>
-        )
-      })}
-    </>
-  )
+  return partitions.map((partition, index) => {
+    const isStuck = details.stalls.some(
+      (stall) => stall.isStuck && stall.topic === partition.topic && stall.partition === partition.partition,
+    )
+    return (
+      <tr
+        key={`${partition.topic} ${partition.partition}`}
+        class={`${isStuck ? 'bad' : ''} ${index === 0 ? 'first' : ''}`}
+      >
+        {index === 0 && head}
+        <Cells columns={columns} item={partition} />
+      </tr>
+    )
+  })
 }
 
 function skipButton(group: string, { topic, partition, committedOffset, lagRecords }: GroupPartition) {

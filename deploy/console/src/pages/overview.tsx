@@ -94,7 +94,7 @@ function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
 
 function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
-  const { leaderless, underReplicated } = partitions
+  const { total, leaderless, underReplicated, moving } = partitions
   const groups = useSource('groups', () => callApi('listGroups', {})).data.value
   const [fullest] = brokers
     .flatMap((broker) => {
@@ -102,32 +102,14 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
       return share === null ? [] : { ...broker, share }
     })
     .sort((a, b) => b.share - a.share)
+  const leaders = leaderless === 0 ? 'all have a leader' : `${integerText(leaderless)} without a leader`
+  const moves = moving === 0 ? 'none is being moved' : `${counted(moving, 'partition')} being moved`
   return (
     <dl class="answers">
-      <SummaryItem
-        title="Partitions"
-        value={integerText(partitions.total)}
-        detail={leaderless === 0 ? 'all have a leader' : `${integerText(leaderless)} without a leader`}
-      />
-      <SummaryItem
-        title="Replicas"
-        value={leaderless + underReplicated === 0 ? 'All in sync' : 'Not all in sync'}
-        detail={
-          partitions.moving === 0 ? 'none is being moved' : `${counted(partitions.moving, 'partition')} being moved`
-        }
-      />
-      <SummaryItem
-        title="Consumer groups"
-        value={integerOrUnknown(groups?.groups.length)}
-        detail={groupDetail(groups)}
-      />
-      {fullest !== undefined && (
-        <SummaryItem
-          title="Disk space"
-          value={`${percent(1 - fullest.share)} % free`}
-          detail={`${bytesText(fullest.diskFreeBytes!)} on broker ${fullest.brokerId}, the fullest`}
-        />
-      )}
+      {summaryItem('Partitions', integerText(total), leaders)}
+      {summaryItem('Replicas', leaderless + underReplicated === 0 ? 'All in sync' : 'Not all in sync', moves)}
+      {summaryItem('Consumer groups', integerOrUnknown(groups?.groups.length), groupDetail(groups))}
+      {fullest !== undefined && summaryItem('Disk space', `${percent(1 - fullest.share)} % free`, diskDetail(fullest))}
     </dl>
   )
 }
@@ -137,7 +119,11 @@ function groupDetail(list: GroupList | null): string {
   return list.groups.length + list.errors.length === 0 ? 'none yet' : lagText(list)
 }
 
-function SummaryItem({ title, value, detail }: Readonly<Record<'title' | 'value' | 'detail', string>>) {
+function diskDetail({ diskFreeBytes, brokerId }: Cluster['brokers'][number]): string {
+  return `${bytesText(diskFreeBytes!)} on broker ${brokerId}, the fullest`
+}
+
+function summaryItem(title: string, value: string, detail: string) {
   return (
     <div>
       <dt>{title}</dt>

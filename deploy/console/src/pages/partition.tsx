@@ -1,9 +1,9 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
 import type { Replica } from '@stratalog/proto/http-api'
 import { applyAtOnce } from '../actions/change-failure.tsx'
-import { openDeleteRecords, openMove, openTransfer, type PartitionProps } from '../actions/partition-actions.tsx'
+import { openPartitionAction, type PartitionProps } from '../actions/partition-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
+import { mayDo, mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
@@ -133,21 +133,16 @@ function Replicas({ details: { replicas, standbys = [], flushedEndOffsets } }: P
 function Buttons({ topic, details, topicInfo }: PartitionProps & TopicTabProps) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null
+  const button = (action: Parameters<typeof openPartitionAction>[0], className?: string) => (
+    <Button text={`${action}…`} class={className} onClick={() => openPartitionAction(action, { topic, details })} />
+  )
   const cancelMove = (): Promise<void> => applyAtOnce('Cancel the move', callApi('cancelMove', { topic, partition }))
   return (
     <p class="buttons">
-      {mayAlterCluster() && replicas.length > 1 && (
-        <Button text="Transfer leadership…" onClick={() => openTransfer({ topic, details })} />
-      )}
-      {mayAlterCluster() &&
-        (isMoving ? (
-          <Button text="Cancel the move" onClick={cancelMove} />
-        ) : (
-          <Button text="Move replicas…" onClick={() => openMove({ topic, details })} />
-        ))}
-      {mayDoOnTopic(topicInfo, 'delete') && (
-        <Button text="Delete records…" class="danger" onClick={() => openDeleteRecords({ topic, details })} />
-      )}
+      {mayDo('alter-cluster') && replicas.length > 1 && button('Transfer leadership')}
+      {mayDo('alter-cluster') &&
+        (isMoving ? <Button text="Cancel the move" onClick={cancelMove} /> : button('Move replicas'))}
+      {mayDoOnTopic(topicInfo, 'delete') && button('Delete records', 'danger')}
     </p>
   )
 }

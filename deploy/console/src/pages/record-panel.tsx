@@ -10,7 +10,7 @@ import { printableText } from '../format/printable-text.ts'
 import { dateTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { groupPageUrl, pageUrl, recordPageUrl, topicPageUrl, withCurrentQuery } from '../frame/router.ts'
-import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/basics.tsx'
+import { Age, CopyButton, joined, Pairs, StatusMessage } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { type TypeMismatch, typeMismatches } from '../records/columns.ts'
@@ -183,17 +183,14 @@ function readStatusText(hasRead: boolean, unreadCountBefore: number): string {
 
 function TypeMismatchNotice({ mismatches }: { readonly mismatches: readonly TypeMismatch[] }) {
   if (mismatches.length === 0) return null
+  const texts = mismatches.map(({ path, typeInRecord, typeInNeighbours }) => [
+    <code>{path}</code>,
+    ` is ${typeInRecord} here, but ${typeInNeighbours} in all neighbouring records`,
+  ])
   return (
-    <p class="verdict warn">
-      <SeverityMark tone="warn" label="Unusual" />
-      {mismatches.map(({ path, typeInRecord, typeInNeighbours }, index) => (
-        <span key={path}>
-          {index > 0 && ', '}
-          <code>{path}</code> is {typeInRecord} here, but {typeInNeighbours} in all neighbouring records
-        </span>
-      ))}
-      .
-    </p>
+    <StatusMessage tone="warn" label="Unusual">
+      {joined(texts)}.
+    </StatusMessage>
   )
 }
 

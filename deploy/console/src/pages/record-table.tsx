@@ -11,6 +11,7 @@ import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl, replaceQuery, route, withCurrentQuery } from '../frame/router.ts'
 import { QuietButton } from '../parts/controls.tsx'
+import { headCell } from '../parts/table.tsx'
 import { allColumnsOf, type Column, columnsOf } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { csvOf, jsonLinesOf } from '../records/record-files.ts'
@@ -58,6 +59,13 @@ export function RecordTable(props: RecordTableProps) {
 
 function RecordRows(props: PartProps) {
   const { topic, records, columns } = props
+  const headings = [
+    { name: `Time, ${zone.value}`, kind: 'num' },
+    { name: 'Part', kind: 'num p3' },
+    { name: 'Offset', kind: 'num' },
+    { name: 'Key', kind: 'p2' },
+    ...columns.map(({ path, kind }, index) => ({ name: path, kind: fieldClass(kind, index) })),
+  ]
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
     <section class="scroll" tabIndex={0} aria-label="Records">
@@ -65,30 +73,8 @@ function RecordRows(props: PartProps) {
         <caption class="sr">Records of {topic}</caption>
         <thead>
           <tr>
-            <th scope="col" class="num">
-              Time, {zone.value}
-            </th>
-            <th scope="col" class="num p3">
-              Part
-            </th>
-            <th scope="col" class="num">
-              Offset
-            </th>
-            <th scope="col" class="p2">
-              Key
-            </th>
-            {columns.map(({ path, kind }, index) => (
-              <th key={path} scope="col" class={fieldClass(kind, index)}>
-                {path}
-              </th>
-            ))}
-            {columns.length === 0 ? (
-              <th scope="col" class="value">
-                Value
-              </th>
-            ) : (
-              <td class="rest" />
-            )}
+            {headings.map(headCell)}
+            {columns.length === 0 ? headCell({ name: 'Value', kind: 'value' }) : <td class="rest" />}
           </tr>
         </thead>
         <tbody>

@@ -22,7 +22,7 @@ import { StartPositionMenu } from './begin-menu.tsx'
 import { useLiveRecords } from './live-records.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { type Search, useSearch } from './record-search.ts'
-import { RecordTable } from './record-table.tsx'
+import { RecordTable, type RecordTableProps } from './record-table.tsx'
 
 const EMPTY_POLL_MS = 3000
 const BUCKET_COUNT = 168
@@ -49,11 +49,12 @@ const RECORDS_BEFORE = 50
 
 export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
-  const isTextView = address.value.query.get('view') === 'text'
+  const isText = address.value.query.get('view') === 'text'
   const partition = openPosition?.partition ?? partitionOf(filterText())
   // The list is not polled, and must not stay when access has ended.
   const denial = useActivity(topic).error.value
   if (denial?.code.includes('AUTHORIZATION')) return <ErrorList errors={[denial]} />
+  const List = isLive ? LiveList : openPosition !== null && !hasSearch() ? NeighbourList : SearchResultList
   return (
     <div class={openPosition === null ? '' : 'split'}>
       <div class="list">
@@ -72,13 +73,7 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
             Live
           </button>
         </div>
-        {isLive ? (
-          <LiveList topic={topic} isTextView={isTextView} openPosition={openPosition} />
-        ) : openPosition !== null && !hasSearch() ? (
-          <NeighbourList topic={topic} isTextView={isTextView} openPosition={openPosition} />
-        ) : (
-          <SearchResultList topic={topic} isTextView={isTextView} openPosition={openPosition} />
-        )}
+        <List topic={topic} isText={isText} openPosition={openPosition} />
       </div>
       {openPosition !== null && (
         <RecordPanel key={`${openPosition.partition}@${openPosition.offset}`} topic={topic} position={openPosition} />
@@ -104,21 +99,17 @@ function PartitionMenu({ count, partition }: { readonly count: number; readonly 
   )
 }
 
-interface ListProps {
-  readonly topic: string
-  readonly isTextView: boolean
-  readonly openPosition: RecordPosition | null
-}
+type ListProps = Pick<RecordTableProps, 'topic' | 'isText' | 'openPosition'>
 
 /** The list's description and its view selector. */
-function ListHead({ isTextView, children }: { readonly isTextView: boolean; readonly children: ComponentChildren }) {
+function ListHead({ isText, children }: { readonly isText: boolean; readonly children: ComponentChildren }) {
   return (
     <div class="found-line">
       <p role="status">{children}</p>
       <Choice
         label="Show values as"
         choices={VIEWS}
-        value={isTextView ? 'text' : 'fields'}
+        value={isText ? 'text' : 'fields'}
         onChoose={(view) => replaceQuery({ view: view === 'text' ? view : null })}
       />
     </div>
@@ -126,7 +117,8 @@ function ListHead({ isTextView, children }: { readonly isTextView: boolean; read
 }
 
 /** The newest records, or those that match the filter. */
-function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
+function SearchResultList(props: ListProps) {
+  const { topic, isText, openPosition } = props
   const before = address.value.query.get('before')
   const beforeMs = before === null || Number.isNaN(Date.parse(before)) ? null : Date.parse(before)
   const filter = filterText()
@@ -149,7 +141,7 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   return (
     <>
       {openPosition === null && <ActivityHistogram topic={topic} />}
-      <ListHead isTextView={isTextView}>
+      <ListHead isText={isText}>
         {beforeMs !== null && (
           <>
             Only records before {shortTime(beforeMs, currentTime(), zone.value)}.{' '}
@@ -164,9 +156,7 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
           {toSentence(warning)}
         </p>
       ))}
-      {(records.length > 0 || isRunning) && (
-        <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
-      )}
+      {(records.length > 0 || isRunning) && <RecordTable {...props} records={records} isLive={false} />}
       {filter === '' && (records.length > 0 || error !== null) && !isComplete && (
         <p class="more">
           <Button text={error === null ? 'Show older records' : 'Try again'} onClick={showOlder} disabled={isRunning} />
@@ -201,7 +191,8 @@ function SearchText({ search, isLimited }: { readonly search: Search; readonly i
 }
 
 /** The records before and after the open record in its partition. */
-function NeighbourList({ topic, isTextView, openPosition }: ListProps) {
+function NeighbourList(props: ListProps) {
+  const { topic, isText, openPosition } = props
   const { partition, offset } = openPosition!
   const source = useSource(
     `around ${topic} ${partition}@${offset}`,
@@ -214,14 +205,12 @@ function NeighbourList({ topic, isTextView, openPosition }: ListProps) {
   )
   return (
     <>
-      <ListHead isTextView={isTextView}>
+      <ListHead isText={isText}>
         {`Around offset ${integerText(offset)} of partition ${partition}. `}
         <a href={topicPageUrl(topic)}>Show newest</a>
       </ListHead>
       <Section source={source} rows={20}>
-        {(records) => (
-          <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
-        )}
+        {(records) => <RecordTable {...props} records={records} isLive={false} />}
       </Section>
     </>
   )
@@ -234,7 +223,8 @@ async function readFromOffsetOrStart(range: Parameters<'readRecords'>): Promise<
   return (await callApi('readRecords', { ...range, from: 'earliest', decode: 'text' })).records
 }
 
-function LiveList({ topic, isTextView, openPosition }: ListProps) {
+function LiveList(props: ListProps) {
+  const { topic, isText } = props
   const isUserReading = (): boolean => {
     const table = document.querySelector('.records')
     return (
@@ -251,7 +241,7 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
   const isPaused = waitingCount > 0
   return (
     <>
-      <ListHead isTextView={isTextView}>
+      <ListHead isText={isText}>
         {isPaused && 'Paused. '}
         {isPaused && (
           <QuietButton
@@ -272,7 +262,7 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
         )}
       </ListHead>
       {error !== null && <ErrorList errors={[error]} />}
-      <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive />
+      <RecordTable {...props} records={records} isLive />
     </>
   )
 }
@@ -329,7 +319,7 @@ function ActivityHistogram({ topic }: { readonly topic: string }) {
               )
             })}
             {hoveredIndex === null ? (
-              <AxisLabels startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
+              axisLabels(startAtMs, activity!.endAtMs, width)
             ) : (
               <text class="name" x={Math.min(hoveredIndex * barWidth, width - 170)} y={HEIGHT - 2}>
                 {`${integerText(counts[hoveredIndex]!)} until ${shortTime(bucketEndMs(hoveredIndex), activity!.endAtMs, zone.value)}`}
@@ -342,27 +332,15 @@ function ActivityHistogram({ topic }: { readonly topic: string }) {
   )
 }
 
-function AxisLabels({
-  startAtMs,
-  endAtMs,
-  width,
-}: {
-  readonly startAtMs: number
-  readonly endAtMs: number
-  readonly width: number
-}) {
+function axisLabels(startAtMs: number, endAtMs: number, width: number) {
   const showsDatesOnly = endAtMs - startAtMs > 3 * 86_400_000
   const x = (atMs: number): number => ((atMs - startAtMs) / (endAtMs - startAtMs)) * width
   const times = axisTimes(startAtMs, endAtMs, Math.max(1, width / LABEL_WIDTH), zone.value).filter(
     (atMs) => x(atMs) < width - LABEL_WIDTH / 2,
   )
-  return (
-    <>
-      {(times.length === 0 ? [startAtMs] : times).map((atMs) => (
-        <text key={atMs} x={x(atMs)} y={HEIGHT - 2}>
-          {(showsDatesOnly ? dayText : shortTime)(atMs, endAtMs, zone.value)}
-        </text>
-      ))}
-    </>
-  )
+  return (times.length === 0 ? [startAtMs] : times).map((atMs) => (
+    <text key={atMs} x={x(atMs)} y={HEIGHT - 2}>
+      {(showsDatesOnly ? dayText : shortTime)(atMs, endAtMs, zone.value)}
+    </text>
+  ))
 }

@@ -3,7 +3,7 @@ import { formatDuration } from '@stratalog/proto/duration'
 import type { PartitionStandby, Site, SiteStatus, StandbyLag } from '@stratalog/proto/http-api'
 import { openConfirmation } from '../actions/action.tsx'
 import { callApi } from '../api/client.ts'
-import { mayAlterCluster } from '../api/session.ts'
+import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown } from '../format/numbers.ts'
 import { topicPageUrl } from '../frame/router.ts'
@@ -62,7 +62,7 @@ function Status({ status: { sites, standby, switch: progress } }: { readonly sta
           toneOf={({ state }) => (state === 'replicating' ? '' : 'warn')}
         />
       )}
-      {other !== undefined && mayAlterCluster() && (
+      {other !== undefined && mayDo('alter-cluster') && (
         <p class="buttons">
           <Button text={`Switch to site ${other.name}…`} onClick={() => openSwitch(other.name)} />
         </p>

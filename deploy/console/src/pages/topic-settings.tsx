@@ -7,7 +7,7 @@ import { mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
 import { SectionHead } from '../parts/basics.tsx'
-import { Button, QuietButton } from '../parts/controls.tsx'
+import { Button, ItemButton } from '../parts/controls.tsx'
 import { Section } from '../parts/section.tsx'
 import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
 import type { TopicTabProps } from './topic-tab.ts'
@@ -30,13 +30,7 @@ export function TopicSettings({ topic, topicInfo }: TopicTabProps) {
   const source = useSource(`settings ${topic}`, () => callApi('describeTopicSettings', { topic }))
   const changeColumn = column(hidden('Change'), 'num', (setting: Setting) => {
     if (!mayDoOnTopic(topicInfo, 'alter-configs')) return null
-    return (
-      <QuietButton
-        text="Change"
-        aria-label={`Change ${setting.name}`}
-        onClick={() => openChangeSetting(topic, setting)}
-      />
-    )
+    return <ItemButton text="Change" item={setting.name} onClick={() => openChangeSetting(topic, setting)} />
   })
   return (
     <>

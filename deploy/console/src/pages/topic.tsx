@@ -5,14 +5,14 @@ import { openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openAddPartitions, openChangeReplicationFactor } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
-import { allowsChanges, mayAlterCluster, mayDoOnTopic, seesAllGroups } from '../api/session.ts'
+import { allowsChanges, mayDo, mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, perSecond, UNKNOWN } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Lazy, LazyRecords, LazySchemas, LazyTabs } from '../frame/lazy.tsx'
 import { brokerPageUrl, pageUrl, queuePageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
-import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
+import { Bytes, joined, PageHead, PerSecond, SeverityMark, tabLinks } from '../parts/basics.tsx'
 import { Button } from '../parts/controls.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
@@ -44,6 +44,7 @@ export function TopicPage({ name, tab, item }: PageProps) {
   const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))
   const topic = source.data.value
   const error = source.error.value
+  const tabUrl = (path: string): string => (path === '' ? topicPageUrl(name) : topicPageUrl(name, path))
   const activeTab = tab === 'records' ? '' : tab
   const tabs = TABS.filter(([path]) => path !== 'tiers' || topic?.remoteBytes !== undefined)
   return (
@@ -60,15 +61,7 @@ export function TopicPage({ name, tab, item }: PageProps) {
       ) : (
         <>
           <nav class="tabs" aria-label="Topic">
-            {tabs.map(([path, text]) => (
-              <a
-                key={path}
-                href={path === '' ? topicPageUrl(name) : topicPageUrl(name, path)}
-                aria-current={path === activeTab ? 'page' : undefined}
-              >
-                {text}
-              </a>
-            ))}
+            {tabLinks(tabs.map(([path, text]) => [text, tabUrl(path), path === activeTab]))}
           </nav>
           <Tab name={name} tab={activeTab} item={item} topic={topic} />
         </>
@@ -207,7 +200,7 @@ function Buttons({ topic }: { readonly topic: Topic }) {
   return (
     <p class="buttons">
       {mayDoOnTopic(topic, 'alter') && <Button text="Add partitions…" onClick={() => openAddPartitions(topic)} />}
-      {mayAlterCluster() && (
+      {mayDo('alter-cluster') && (
         <Button text="Change replication factor…" onClick={() => openChangeReplicationFactor(topic)} />
       )}
     </p>
@@ -232,6 +225,7 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
     [...leaderless, ...underReplicated].some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)),
   )
   if (leaderlessCount === 0 && underReplicated.length === 0) return null
+  const brokerLinks = causingBrokerIds.map((id) => <a href={brokerPageUrl(id)}>broker {id}</a>)
   return (
     <p class="note">
       <SeverityMark tone={leaderlessCount > 0 ? 'bad' : 'warn'} />
@@ -242,12 +236,7 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
             .join(', ')}${leaderlessCount > 10 ? ', …' : ''})`
         : `${underReplicated.length} of ${counted(partitions.length, 'partition')} ${underReplicated.length === 1 ? 'has' : 'have'} fewer replicas in sync than there should be`}
       {causingBrokerIds.length > 0 && ', because '}
-      {causingBrokerIds.map((id, index) => (
-        <span key={id}>
-          {index > 0 && ' and '}
-          <a href={brokerPageUrl(id)}>broker {id}</a>
-        </span>
-      ))}
+      {joined(brokerLinks, ' and ')}
       {causingBrokerIds.length > 0 && ` ${causingBrokerIds.length === 1 ? 'is' : 'are'} unreachable`}.
     </p>
   )
@@ -283,12 +272,7 @@ function replicasCell({ replicas, targetReplicas }: Partition) {
   const note = (text: string) => <span class="dim p2">{`  ${text}`}</span>
   return (
     <>
-      {replicas.map(({ brokerId, isLive }, index) => (
-        <span key={brokerId}>
-          {index > 0 && ', '}
-          <span class={isLive ? '' : 'gone'}>{brokerId}</span>
-        </span>
-      ))}
+      {joined(replicas.map(({ brokerId, isLive }) => <span class={isLive ? '' : 'gone'}>{brokerId}</span>))}
       {inSyncCount < replicas.length && note(`${inSyncCount} of ${replicas.length} in sync`)}
       {targetReplicas !== null && targetReplicas.length > 0 && note(`moving to ${targetReplicas.join(', ')}`)}
     </>

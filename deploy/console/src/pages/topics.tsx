@@ -5,19 +5,19 @@ import { useMemo, useRef } from 'preact/hooks'
 import { openPurgeTopic, openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { allowsChanges, isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
+import { allowsChanges, isRestricted, mayDo, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, Choice, PageHead, PerSecond, SeverityMark, Time } from '../parts/basics.tsx'
-import { Button, QuietButton } from '../parts/controls.tsx'
-import { FilterInput, filterText, matcher, NoMatch } from '../parts/filter-input.tsx'
+import { Button, ItemButton } from '../parts/controls.tsx'
+import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { column, hidden, Table, type TableColumn } from '../parts/table.tsx'
-import { VirtualTable, type VirtualTableColumn } from '../parts/virtual-table.tsx'
+import { FilteredTable, type VirtualTableColumn } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 import { isListedByBucket, listedBytes, parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
@@ -55,7 +55,7 @@ export function Topics() {
         />
         {list !== null && !showsDeleted && <MatchCount list={list} />}
         <span class="grow" />
-        {mayCreateTopics() && <Button text="Create topic…" onClick={openCreateTopic} />}
+        {mayDo('create-topics') && <Button text="Create topic…" onClick={openCreateTopic} />}
       </PageHead>
       {showsDeleted ? (
         <DeletedTopics />
@@ -95,22 +95,17 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
     return isRestricted() ? <NoneVisible items="topics" resource="topic" /> : <p class="empty">No topics yet.</p>
   }
   return (
-    <>
-      <FilterInput label="Filter topics" placeholder="Filter by name" />
-      {found.length === 0 ? (
-        <NoMatch item="topic" />
-      ) : (
-        <VirtualTable
-          label="Topics"
-          className="topics"
-          columns={columnsOf(trends)}
-          items={found}
-          keyOf={({ name }) => name}
-          onVisible={trends.setVisibleNames}
-          sort={sort}
-        />
-      )}
-    </>
+    <FilteredTable
+      noun="topic"
+      filterBy="name"
+      label="Topics"
+      className="topics"
+      columns={columnsOf(trends)}
+      items={found}
+      keyOf={({ name }) => name}
+      onVisible={trends.setVisibleNames}
+      sort={sort}
+    />
   )
 }
 
@@ -212,8 +207,8 @@ function DeletedTopicButtons({ topic }: { readonly topic: DeletedTopic }) {
   if (!allowsChanges() || !topic.rights.includes('delete')) return null
   return (
     <>
-      <QuietButton text="Undelete" aria-label={`Undelete ${topic.name}`} onClick={() => openUndeleteTopic(topic)} />{' '}
-      <QuietButton text="Purge" aria-label={`Purge ${topic.name}`} onClick={() => openPurgeTopic(topic)} />
+      <ItemButton text="Undelete" item={topic.name} onClick={() => openUndeleteTopic(topic)} />{' '}
+      <ItemButton text="Purge" item={topic.name} onClick={() => openPurgeTopic(topic)} />
     </>
   )
 }

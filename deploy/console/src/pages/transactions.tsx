@@ -2,7 +2,7 @@
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayAlterCluster } from '../api/session.ts'
+import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { printableText } from '../format/printable-text.ts'
 import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
@@ -86,21 +86,21 @@ function TransactionDetails({ transaction }: { readonly transaction: Transaction
         pairs={[
           ...(transactionalId === undefined ? [] : [['transactional id', printableText(transactionalId)] as const]),
           ...partitions.map(
-            ({ topic, partition }) =>
-              [
-                `partition ${partition} of`,
-                topic === null ? DELETED_TOPIC : <a href={topicPageUrl(topic, 'partitions', partition)}>{topic}</a>,
-              ] as const,
+            ({ topic, partition }) => [`partition ${partition} of`, topicLink(topic, partition)] as const,
           ),
           ...groups.map((group) => ['group', <a href={groupPageUrl(group)}>{group}</a>] as const),
           ...readers.map(({ group }) => ['holds back group', <a href={groupPageUrl(group)}>{group}</a>] as const),
         ]}
       />
-      {state === 'open' && mayAlterCluster() && (
+      {state === 'open' && mayDo('alter-cluster') && (
         <p class="buttons">
           <Button text="Abort…" class="danger" onClick={() => openAbortTransaction(transaction)} />
         </p>
       )}
     </>
   )
+}
+
+function topicLink(topic: string | null, partition: number) {
+  return topic === null ? DELETED_TOPIC : <a href={topicPageUrl(topic, 'partitions', partition)}>{topic}</a>
 }

@@ -1,6 +1,6 @@
 /** The page for a cluster without topics, with the steps to create one and to write and read records. */
 import { openCreateTopic } from '../actions/topic-actions.tsx'
-import { mayCreateTopics } from '../api/session.ts'
+import { mayDo } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { Button } from '../parts/controls.tsx'
@@ -17,7 +17,7 @@ export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
           <h2>Create a topic</h2>
           <p>With three partitions, up to three consumers can share the work.</p>
           <CliCommand words={['topic', 'create', 'access', '--partitions', 3]} />
-          {mayCreateTopics() && <Button text="Create it here…" class="main" onClick={openCreateTopic} />}
+          {mayDo('create-topics') && <Button text="Create it here…" class="main" onClick={openCreateTopic} />}
         </li>
         <li>
           <h2>Write records</h2>

@@ -101,20 +101,15 @@ function timeTitle(atMs: number): string {
   return `${dateTime(atMs, 'UTC')} UTC\n${dateTime(atMs, 'local')} local time\n${distance}`
 }
 
-export function copyText(text: string): Promise<boolean> {
-  // The clipboard API is available only over HTTPS and on localhost.
-  return navigator.clipboard === undefined
-    ? Promise.resolve(false)
-    : navigator.clipboard.writeText(text).then(
-        () => true,
-        () => false,
-      )
-}
-
 export function CopyButton({ text, children = 'Copy' }: { readonly text: string; readonly children?: string }) {
   const [label, setLabel] = useState(children)
   const copy = async (): Promise<void> => {
-    setLabel((await copyText(text)) ? 'Copied' : 'Not allowed')
+    // The clipboard API is available only over HTTPS and on localhost.
+    const isCopied = await navigator.clipboard?.writeText(text).then(
+      () => true,
+      () => false,
+    )
+    setLabel(isCopied ? 'Copied' : 'Not allowed')
     setTimeout(() => setLabel(children), 1500)
   }
   return <QuietButton text={label} onClick={copy} />
@@ -215,5 +210,21 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
       <SeverityMark tone="warn" />
       {text}
     </p>
+  ))
+}
+
+/** Puts a separator between the parts of a list within a sentence. */
+export function joined(parts: readonly ComponentChildren[], separator = ', ') {
+  return parts.map((part, index) => <span key={index}>{[index > 0 && separator, part]}</span>)
+}
+
+type Tab = readonly [name: ComponentChildren, url: string, isCurrent: boolean]
+
+/** The links of a `nav`, of which the current one is marked. */
+export function tabLinks(tabs: readonly Tab[]) {
+  return tabs.map(([name, url, isCurrent]) => (
+    <a key={url} href={url} aria-current={isCurrent ? 'page' : undefined}>
+      {name}
+    </a>
   ))
 }

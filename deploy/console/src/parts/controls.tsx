@@ -31,6 +31,11 @@ export function QuietButton(props: ButtonProps) {
   return <Button class="quiet" {...props} />
 }
 
+/** A button in a list. Screen readers also get the name of its item. */
+export function ItemButton({ text, item, onClick }: ButtonProps & { readonly text: string; readonly item: string }) {
+  return <QuietButton text={text} aria-label={`${text.replace('…', '')} ${item}`} onClick={onClick} />
+}
+
 /** An input for names and commands, so it has no spelling check and no suggestions. */
 export function TextInput(props: TextInputProps) {
   return <Input spellcheck={false} autocomplete="off" {...props} />
@@ -79,5 +84,21 @@ export function Pager<Start>({ labels, starts, next, onChange }: PagerProps<Star
       <Button text={labels[0]} disabled={starts.length === 0} onClick={() => onChange(starts.slice(0, -1))} />
       <Button text={labels[1]} disabled={next === null} onClick={() => onChange([...starts, next!])} />
     </div>
+  )
+}
+
+export function Checkbox({
+  label,
+  isChecked,
+  onChange,
+}: {
+  readonly label: string
+  readonly isChecked: boolean
+  readonly onChange: (isChecked: boolean) => void
+}) {
+  return (
+    <label class="option">
+      <input type="checkbox" checked={isChecked} onChange={(event) => onChange(event.currentTarget.checked)} /> {label}
+    </label>
   )
 }

@@ -72,13 +72,7 @@ export function TableFrame({ label, columns, className, children }: TableFramePr
       <table class={className}>
         <caption class="sr">{label}</caption>
         <thead>
-          <tr>
-            {columns.map(({ name, kind }, index) => (
-              <th key={index} scope="col" class={kind}>
-                {name}
-              </th>
-            ))}
-          </tr>
+          <tr>{columns.map(headCell)}</tr>
         </thead>
         <tbody>{children}</tbody>
       </table>
@@ -89,4 +83,12 @@ export function TableFrame({ label, columns, className, children }: TableFramePr
 /** A table of replicas, in which those that are unreachable stand out. */
 export function ReplicaTable(props: TableProps<Replica>) {
   return <Table {...props} keyOf={({ brokerId }) => brokerId} toneOf={({ isLive }) => (isLive ? '' : 'warn')} />
+}
+
+export function headCell({ name, kind }: Heading) {
+  return (
+    <th scope="col" class={kind}>
+      {name}
+    </th>
+  )
 }

@@ -1,7 +1,9 @@
 /** A virtualized table: only visible rows are rendered. */
+import { signal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { replaceQuery } from '../frame/router.ts'
 import { QuietButton } from './controls.tsx'
+import { FilterInput, NoMatch } from './filter-input.tsx'
 import type { TableColumn, TableProps } from './table.tsx'
 
 export interface VirtualTableColumn<Item> extends TableColumn<Item> {
@@ -24,7 +26,11 @@ export interface VirtualTableProps<Item> extends TableProps<Item> {
 const OVERSCAN_ROWS = 10
 /** Visible rows are reported in blocks, so that scrolling by a row or two triggers no request. */
 const BLOCK_ROWS = 50
-const NARROW_MEDIA_QUERY = '(max-width: 700px)'
+const narrowScreen = matchMedia('(max-width: 700px)')
+const isNarrow = signal(narrowScreen.matches)
+narrowScreen.onchange = ({ matches }) => {
+  isNarrow.value = matches
+}
 const ROW_HEIGHT_PX = 30
 const TOUCH_ROW_HEIGHT_PX = 48
 
@@ -36,7 +42,7 @@ interface RowRange {
 export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
   const { label, className, columns, items, keyOf, toneOf, sort, onVisible } = props
   const body = useRef<HTMLDivElement>(null)
-  const rowHeight = useRowHeight()
+  const rowHeight = isNarrow.value ? TOUCH_ROW_HEIGHT_PX : ROW_HEIGHT_PX
   const { first, end } = useVisibleSpan(body, rowHeight, items.length)
   const shown = items.slice(first, end)
   const nearbyKeys = items
@@ -49,9 +55,7 @@ export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
     <div class={`long ${className}`} role="table" aria-label={label} aria-rowcount={items.length + 1}>
       <div role="rowgroup" class="long-head">
         <div role="row" aria-rowindex={1}>
-          {columns.map((column, index) => (
-            <HeadCell key={index} column={column} isSorted={column.sort !== undefined && column.sort === sort} />
-          ))}
+          {columns.map((column) => headCell(column, column.sort !== undefined && column.sort === sort))}
         </div>
       </div>
       <div role="rowgroup" class="long-body" ref={body} style={{ height: `${items.length * rowHeight}px` }}>
@@ -78,13 +82,7 @@ export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
   )
 }
 
-function HeadCell({
-  column: { name, kind, sort },
-  isSorted,
-}: {
-  readonly column: Omit<VirtualTableColumn<never>, 'cell'>
-  readonly isSorted: boolean
-}) {
+function headCell<Item>({ name, kind, sort }: VirtualTableColumn<Item>, isSorted: boolean) {
   const order = isSorted ? (sort === 'name' ? 'ascending' : 'descending') : undefined
   return (
     // biome-ignore lint/a11y/useSemanticElements: the table is not a native one
@@ -93,17 +91,6 @@ function HeadCell({
       {sort === undefined ? name : <QuietButton text={name} onClick={() => replaceQuery({ sort })} />}
     </span>
   )
-}
-
-function useRowHeight(): number {
-  const [isNarrow, setIsNarrow] = useState(() => matchMedia(NARROW_MEDIA_QUERY).matches)
-  useEffect(() => {
-    const query = matchMedia(NARROW_MEDIA_QUERY)
-    const onChange = (): void => setIsNarrow(query.matches)
-    query.addEventListener('change', onChange)
-    return () => query.removeEventListener('change', onChange)
-  }, [])
-  return isNarrow ? TOUCH_ROW_HEIGHT_PX : ROW_HEIGHT_PX
 }
 
 function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeight: number, count: number): RowRange {
@@ -124,4 +111,14 @@ function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeigh
     }
   }, [rowHeight, count])
   return span
+}
+
+/** A table below its filter. The caller applies the filter to `items`. */
+export function FilteredTable<Item>(props: VirtualTableProps<Item> & Readonly<Record<'noun' | 'filterBy', string>>) {
+  return (
+    <>
+      <FilterInput label={`Filter ${props.noun}s`} placeholder={`Filter by ${props.filterBy}`} />
+      {props.items.length === 0 ? <NoMatch item={props.noun} /> : <VirtualTable {...props} />}
+    </>
+  )
 }

@@ -75,6 +75,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * right
   const xOf = (atMs: number): number => ((atMs - startAtMs) / Math.max(1, endAtMs - startAtMs)) * right
   const y = (value: number): number => bottom - (value / max) * (bottom - top)
+  const times = showsTimeLabels ? axisTimes(startAtMs, endAtMs, Math.max(2, right / TIME_LABEL_WIDTH), zone.value) : []
   const onPointerMove = (event: PointerEvent): void => {
     pointerPosition.value = Math.min(1, Math.max(0, event.offsetX / right))
   }
@@ -97,10 +98,14 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
           </text>
         </g>
       ))}
-      {showsTimeLabels && <TimeLabels startAtMs={startAtMs} endAtMs={endAtMs} xOf={xOf} y={height - 4} right={right} />}
-      {events.map(({ atMs, label }) => (
-        <EventLine key={`${atMs} ${label}`} x={xOf(atMs)} bottom={bottom} right={right} label={label} />
-      ))}
+      {times
+        .filter((atMs) => xOf(atMs) > 16 && xOf(atMs) < right - 10)
+        .map((atMs) => (
+          <text key={atMs} class="middle" x={xOf(atMs)} y={height - 4}>
+            {minuteText(atMs, zone.value)}
+          </text>
+        ))}
+      {events.map(({ atMs, label }) => eventLine(xOf(atMs), bottom, right, label))}
       <path class={isBad ? 'line bad' : 'line'} d={linePath(values, x, y)} />
       {pointerPosition.value !== null && (
         <line class="aim" x1={pointerPosition.value * right} x2={pointerPosition.value * right} y1={top} y2={bottom} />
@@ -109,40 +114,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
   )
 }
 
-interface TimesProps {
-  readonly startAtMs: number
-  readonly endAtMs: number
-  readonly xOf: (atMs: number) => number
-  readonly y: number
-  readonly right: number
-}
-
-function TimeLabels({ startAtMs, endAtMs, xOf, y, right }: TimesProps) {
-  const times = axisTimes(startAtMs, endAtMs, Math.max(2, right / TIME_LABEL_WIDTH), zone.value)
-  return (
-    <>
-      {times
-        .filter((atMs) => xOf(atMs) > 16 && xOf(atMs) < right - 10)
-        .map((atMs) => (
-          <text key={atMs} class="middle" x={xOf(atMs)} y={y}>
-            {minuteText(atMs, zone.value)}
-          </text>
-        ))}
-    </>
-  )
-}
-
-function EventLine({
-  x,
-  bottom,
-  right,
-  label,
-}: {
-  readonly x: number
-  readonly bottom: number
-  readonly right: number
-  readonly label: string
-}) {
+function eventLine(x: number, bottom: number, right: number, label: string) {
   if (x < 0 || x > right) return null
   const isNearRightEdge = x > right * 0.6
   return (

@@ -133,18 +133,7 @@ function KeyDetails({ target, topicInfo }: { readonly target: KeyTarget; readonl
             {mayWrite && record !== null && <Button text="Delete…" onClick={() => openDeleteKey(target, record)} />}
           </SectionHead>
           {record?.valueError !== undefined && <Warnings texts={[record.valueError]} />}
-          {record !== null && (
-            <RecordValue
-              key={record.offset}
-              record={record}
-              mismatchedPaths={[]}
-              downloadUrl={urlOf('downloadValue', {
-                topic: target.topic,
-                partition: record.partition,
-                offset: record.offset,
-              })}
-            />
-          )}
+          {record !== null && <KeyValue key={record.offset} topic={target.topic} record={record} />}
           <SectionHead title="History" />
           <KeyHistory target={target} />
         </>
@@ -192,4 +181,9 @@ function KeyHistory({ target }: { readonly target: KeyTarget }) {
 function ValuePreview({ record: { value } }: { readonly record: ApiRecord }) {
   if (typeof value !== 'string') return <span class="dim">{value === null ? 'tombstone' : 'binary data'}</span>
   return <code>{printableText(value.length > PREVIEW_LENGTH ? `${value.slice(0, PREVIEW_LENGTH)}…` : value)}</code>
+}
+
+function KeyValue({ topic, record }: { readonly topic: string; readonly record: ApiRecord }) {
+  const downloadUrl = urlOf('downloadValue', { topic, partition: record.partition, offset: record.offset })
+  return <RecordValue record={record} mismatchedPaths={[]} downloadUrl={downloadUrl} />
 }

@@ -15,7 +15,7 @@ import { mayDoOnTopic } from '../../api/session.ts'
 import { counted } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
-import { QuietButton } from '../../parts/controls.tsx'
+import { ItemButton } from '../../parts/controls.tsx'
 import { parseRecordPosition } from '../../records/record-position.ts'
 import { JobItem } from './job-item.tsx'
 
@@ -36,7 +36,7 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
     </>
   )
   const actions = mayDoOnTopic(target.topic, 'read') && (
-    <JobButton text="Remove" id={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
+    <ItemButton text="Remove…" item={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
   )
   const downloadUrl = downloadUrlOf(target.queue, job.position)
   return (
@@ -47,6 +47,7 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
 export function ScheduledJob({ target, job }: { readonly target: QueueTarget; readonly job: DelayedJob }) {
   const { id, runAtMs, everyMs, cron, timeZone, priority, owner } = job
   const isSchedule = everyMs !== null || cron !== null
+  const noun = isSchedule ? 'schedule' : 'delayed job'
   const summary = (
     <>
       {everyMs !== null && <span>every {formatDuration(everyMs)}</span>}
@@ -61,11 +62,7 @@ export function ScheduledJob({ target, job }: { readonly target: QueueTarget; re
     </>
   )
   const actions = mayDoOnTopic(target.topic, 'write') && (
-    <JobButton
-      text="Cancel"
-      id={id}
-      onClick={() => openCancel(target.queue, id, isSchedule ? 'schedule' : 'delayed job')}
-    />
+    <ItemButton text="Cancel…" item={id} onClick={() => openCancel(target.queue, id, noun)} />
   )
   return <JobItem id={id} job={job} summary={summary} actions={actions} downloadUrl={null} />
 }
@@ -94,8 +91,8 @@ export function DeadLetter({
   )
   const actions = mayDoOnTopic(deadTopic, 'read') && (
     <>
-      {mayDoOnTopic(topic, 'write') && <JobButton text="Retry" id={id} onClick={() => openRetry(queue, id)} />}
-      <JobButton text="Remove" id={id} onClick={() => openRemoveDeadLetter(queue, id)} />
+      {mayDoOnTopic(topic, 'write') && <ItemButton text="Retry…" item={id} onClick={() => openRetry(queue, id)} />}
+      <ItemButton text="Remove…" item={id} onClick={() => openRemoveDeadLetter(queue, id)} />
     </>
   )
   return (
@@ -109,18 +106,6 @@ export function DeadLetter({
       downloadUrl={downloadUrlOf(deadLetterTopicOf(queue), job.position)}
     />
   )
-}
-
-function JobButton({
-  text,
-  id,
-  onClick,
-}: {
-  readonly text: string
-  readonly id: string
-  readonly onClick: () => void
-}) {
-  return <QuietButton text={`${text}…`} aria-label={`${text} ${id}`} onClick={onClick} />
 }
 
 /** Shows the id that the client specified when it put the job, if any. */

@@ -61,24 +61,22 @@ export function Jobs({ target, state }: { readonly target: QueueTarget; readonly
 
 export function Scheduled({ target }: { readonly target: QueueTarget }) {
   const { queue } = target
+  const section = (title: string, operation: 'listSchedules' | 'listDelayedJobs') => (
+    <>
+      <SectionHead title={title} />
+      <JobPages
+        name={`${operation} ${queue}`}
+        load={(page) => callApi(operation, { queue, ...page })}
+        empty={`No ${title.toLowerCase()}.`}
+      >
+        {(job) => <ScheduledJob key={job.id} target={target} job={job} />}
+      </JobPages>
+    </>
+  )
   return (
     <Lookup target={target} renderJob={(job) => <UnfinishedJob target={target} job={job} />}>
-      <SectionHead title="Schedules" />
-      <JobPages
-        name={`schedules ${queue}`}
-        load={(page) => callApi('listSchedules', { queue, ...page })}
-        empty="No schedules."
-      >
-        {(job) => <ScheduledJob key={job.id} target={target} job={job} />}
-      </JobPages>
-      <SectionHead title="Delayed jobs" />
-      <JobPages
-        name={`delayed ${queue}`}
-        load={(page) => callApi('listDelayedJobs', { queue, ...page })}
-        empty="No delayed jobs."
-      >
-        {(job) => <ScheduledJob key={job.id} target={target} job={job} />}
-      </JobPages>
+      {section('Schedules', 'listSchedules')}
+      {section('Delayed jobs', 'listDelayedJobs')}
     </Lookup>
   )
 }

@@ -8,7 +8,7 @@ import { useSource } from '../../api/source.ts'
 import { counted, integerText } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { navigate, pageUrl, queuePageUrl, route, topicPageUrl } from '../../frame/router.ts'
-import { Age, PageHead, SectionHead, StatusMessage } from '../../parts/basics.tsx'
+import { Age, PageHead, SectionHead, StatusMessage, tabLinks } from '../../parts/basics.tsx'
 import { Button, QuietButton, Select } from '../../parts/controls.tsx'
 import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
 import { column, hidden, Table, type TableColumn } from '../../parts/table.tsx'
@@ -133,24 +133,17 @@ function GroupSelector({ target: { queue, group }, tab, summary }: Omit<PartProp
   )
 }
 
-function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string }) {
+function Tabs({ state, tab }: Pick<PartProps, 'state' | 'tab'>) {
+  const tabs = TABS.map(([path, name, field]) => {
+    const count = field === null ? null : state[field]
+    const badge = count !== null && (
+      <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{integerText(count)}</span>
+    )
+    return [[`${name} `, badge], queuePageUrl(state.queue, state.group, path), path === tab] as const
+  })
   return (
     <nav class="tabs wrapping" aria-label="Queue">
-      {TABS.map(([path, name, field]) => {
-        const count = field === null ? null : state[field]
-        return (
-          <a
-            key={path}
-            href={queuePageUrl(state.queue, state.group, path)}
-            aria-current={path === tab ? 'page' : undefined}
-          >
-            {name}{' '}
-            {count !== null && (
-              <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{integerText(count)}</span>
-            )}
-          </a>
-        )
-      })}
+      {tabLinks(tabs)}
     </nav>
   )
 }
@@ -181,14 +174,11 @@ function TabContent({ target, state, tab }: Omit<PartProps, 'summary'>) {
 function Controls({ target, controls }: { readonly target: QueueTarget; readonly controls: QueueControls }) {
   const { rateLimit, bindings } = controls
   const mayAlter = mayDoOnTopic(target.topic, 'read')
+  const remove = (binding: Binding) => () => openRemoveBinding(target, binding, bindings.length)
   const columns: readonly TableColumn<Binding>[] = [
     column('Key pattern', '', ({ key }) => (key ? <code>{printableText(key)}</code> : <span class="dim">any</span>)),
     column('Headers', '', ({ headers = {} }) => headerConditions(headers)),
-    column(hidden('Remove'), 'num', (binding) => {
-      return (
-        mayAlter && <QuietButton text="Remove…" onClick={() => openRemoveBinding(target, binding, bindings.length)} />
-      )
-    }),
+    column(hidden('Remove'), 'num', (binding) => mayAlter && <QuietButton text="Remove…" onClick={remove(binding)} />),
   ]
   return (
     <div class="controls">

@@ -6,12 +6,12 @@ import { useSource } from '../../api/source.ts'
 import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
 import { queuePageUrl } from '../../frame/router.ts'
 import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
-import { FilterInput, filterText, matcher, NoMatch } from '../../parts/filter-input.tsx'
+import { filterText, matcher } from '../../parts/filter-input.tsx'
 import { NoneVisible } from '../../parts/none-visible.tsx'
 import { ErrorList, Section } from '../../parts/section.tsx'
 import { FirstStep } from '../../parts/shell.tsx'
 import { column, type TableColumn } from '../../parts/table.tsx'
-import { VirtualTable } from '../../parts/virtual-table.tsx'
+import { FilteredTable } from '../../parts/virtual-table.tsx'
 
 interface Row {
   readonly summary: QueueSummary
@@ -71,18 +71,15 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
   return (
     <>
       <ErrorList errors={errors} />
-      <FilterInput label="Filter queues" placeholder="Filter by queue or group" />
-      {rows.length === 0 ? (
-        <NoMatch item="queue" />
-      ) : (
-        <VirtualTable
-          label="Queues"
-          className="queues"
-          columns={COLUMNS}
-          items={rows}
-          keyOf={({ summary, group }) => `${summary.queue} ${group?.group}`}
-        />
-      )}
+      <FilteredTable
+        noun="queue"
+        filterBy="queue or group"
+        label="Queues"
+        className="queues"
+        columns={COLUMNS}
+        items={rows}
+        keyOf={({ summary, group }) => `${summary.queue} ${group?.group}`}
+      />
     </>
   )
 }

@@ -1,11 +1,18 @@
 /** The page of a subject with its versions, and the page of the schema that a record names. */
 import { indentedJson } from '@stratalog/proto/json-text'
 import { openDeleteSchema, openRegisterSchema, openSetCompatibility } from '../../actions/schema-actions.tsx'
-import { type Schema, type SubjectVersion, subjectPath, useCompatibility, useRegistry } from '../../api/registry.ts'
-import { mayChangeSchemas } from '../../api/session.ts'
+import {
+  type Schema,
+  type SchemaReference,
+  type SubjectVersion,
+  subjectPath,
+  useCompatibility,
+  useRegistry,
+} from '../../api/registry.ts'
+import { mayDo } from '../../api/session.ts'
 import { printableLines, printableText } from '../../format/printable-text.ts'
 import { pageUrl, route } from '../../frame/router.ts'
-import { CopyButton, PageHead, Pairs, SectionHead } from '../../parts/basics.tsx'
+import { CopyButton, PageHead, Pairs, SectionHead, tabLinks } from '../../parts/basics.tsx'
 import { Button } from '../../parts/controls.tsx'
 import { Section } from '../../parts/section.tsx'
 
@@ -22,7 +29,7 @@ export function SubjectPage({ subject }: { readonly subject: string }) {
       <PageHead title={printableText(subject)} breadcrumb={<Breadcrumb />}>
         {level !== null && <p class="sum">Compatibility: {level}</p>}
         <span class="grow" />
-        {mayChangeSchemas() && versions !== null && level !== null && (
+        {mayDo('change-schemas') && versions !== null && level !== null && (
           <>
             <Button text="Change compatibility…" onClick={() => openSetCompatibility(subject, level)} />
             <Button
@@ -42,25 +49,21 @@ function Versions({ subject, numbers }: { readonly subject: string; readonly num
   const version = Number(route.value.query.get('version') ?? latest)
   const source = useRegistry<SubjectVersion>(`${subjectPath(subject)}/versions/${version}?deleted=true`)
   const isDeleted = numbers.includes(-version)
+  const tabs = numbers.toReversed().map((number) => {
+    const name = number < 0 ? `Version ${-number} (deleted)` : `Version ${number}`
+    return [name, versionUrl({ subject, version: Math.abs(number) }), Math.abs(number) === version] as const
+  })
   return (
     <>
       <nav class="tabs" style={{ flexWrap: 'wrap' }} aria-label="Versions">
-        {numbers.toReversed().map((number) => (
-          <a
-            key={number}
-            href={versionUrl({ subject, version: Math.abs(number) })}
-            aria-current={Math.abs(number) === version ? 'page' : undefined}
-          >
-            {number < 0 ? `Version ${-number} (deleted)` : `Version ${number}`}
-          </a>
-        ))}
+        {tabLinks(tabs)}
       </nav>
       <Section source={source} rows={12}>
         {(found) => (
           <>
             <SectionHead title={`Version ${version}, schema id ${found.id}`}>
               <span class="grow" />
-              {mayChangeSchemas() && (
+              {mayDo('change-schemas') && (
                 <>
                   <Button text="New version…" onClick={() => openRegisterSchema(subject, found)} />
                   <Button
@@ -110,20 +113,7 @@ function SchemaContent({ schema: { schemaType = 'AVRO', schema, references = [] 
   const text = schemaType === 'PROTOBUF' ? schema : indentedJson(schema)
   return (
     <>
-      <Pairs
-        pairs={[
-          ['Type', schemaType],
-          ...references.map(
-            (reference) =>
-              [
-                'Reference',
-                <>
-                  <code>{printableText(reference.name)}</code>: <VersionLink name={reference} />
-                </>,
-              ] as const,
-          ),
-        ]}
-      />
+      <Pairs pairs={[['Type', schemaType], ...references.map(referencePair)]} />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable */}
       <section class="value-box" tabIndex={0} aria-label="Schema text">
         <pre>{printableLines(text)}</pre>
@@ -133,6 +123,10 @@ function SchemaContent({ schema: { schemaType = 'AVRO', schema, references = [] 
       </p>
     </>
   )
+}
+
+function referencePair(reference: SchemaReference) {
+  return ['Reference', [<code>{printableText(reference.name)}</code>, ': ', <VersionLink name={reference} />]] as const
 }
 
 function VersionLink({ name }: { readonly name: VersionName }) {

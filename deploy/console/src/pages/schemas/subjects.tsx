@@ -7,7 +7,7 @@ import {
   useRegistry,
   useSubjectsWithPrefix,
 } from '../../api/registry.ts'
-import { isRestricted, mayAlterClusterConfigs, mayChangeSchemas, usesExternalRegistry } from '../../api/session.ts'
+import { isRestricted, mayDo, usesExternalRegistry } from '../../api/session.ts'
 import { integerText, UNKNOWN } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { pageUrl, replaceQuery, route } from '../../frame/router.ts'
@@ -46,7 +46,7 @@ export function Subjects() {
         />
         {level !== null && <p class="sum">Default compatibility: {level}</p>}
         <span class="grow" />
-        {level !== null && mayAlterClusterConfigs() && (
+        {level !== null && mayDo('alter-cluster-configs') && (
           <Button text="Change default…" onClick={() => openSetCompatibility(null, level)} />
         )}
         <RegisterButton subject="" />
@@ -82,7 +82,7 @@ export function TopicSubjects({ topic }: { readonly topic: string }) {
 }
 
 function RegisterButton({ subject }: { readonly subject: string }) {
-  return mayChangeSchemas() ? (
+  return mayDo('change-schemas') ? (
     <Button text="Register schema…" onClick={() => openRegisterSchema(subject, null)} />
   ) : null
 }

@@ -6,12 +6,12 @@ import { useSource } from '../../api/source.ts'
 import { counted, integerOrUnknown, integerText } from '../../format/numbers.ts'
 import { tablePageUrl } from '../../frame/router.ts'
 import { Bytes, Duration, PageHead } from '../../parts/basics.tsx'
-import { FilterInput, filterText, matcher, NoMatch } from '../../parts/filter-input.tsx'
+import { filterText, matcher } from '../../parts/filter-input.tsx'
 import { NoneVisible } from '../../parts/none-visible.tsx'
 import { Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
 import { column, type TableColumn } from '../../parts/table.tsx'
-import { VirtualTable } from '../../parts/virtual-table.tsx'
+import { FilteredTable } from '../../parts/virtual-table.tsx'
 import { TableState, toneOf } from './table-state.tsx'
 
 /** `kind` holds CSS classes. As the screen narrows, `p3` columns are hidden first, then `p2` columns. */
@@ -65,19 +65,14 @@ function FilteredTables({ tables }: { readonly tables: readonly Table[] }) {
   const matches = matcher(filterText())
   const rows = tables.filter(({ topic, state, writerName }) => matches(`${topic} ${state} ${writerName ?? ''}`))
   return (
-    <>
-      <FilterInput label="Filter tables" placeholder="Filter by topic, state or writer" />
-      {rows.length === 0 ? (
-        <NoMatch item="table" />
-      ) : (
-        <VirtualTable
-          label="Tables"
-          className="iceberg-tables"
-          columns={COLUMNS}
-          items={rows}
-          keyOf={({ topic }) => topic}
-        />
-      )}
-    </>
+    <FilteredTable
+      noun="table"
+      filterBy="topic, state or writer"
+      label="Tables"
+      className="iceberg-tables"
+      columns={COLUMNS}
+      items={rows}
+      keyOf={({ topic }) => topic}
+    />
   )
 }
