@@ -4,7 +4,6 @@
  * A "run" is one invocation of `stratalog backup`. A "part" saves one kind of state, such as groups or records. A
  * "pass" executes every part once. A run makes another pass if a queue deleted jobs before they were saved.
  */
-
 import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission } from '@stratalog/bucket'
 import type { BackupAccess, BackupManifest } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
@@ -71,6 +70,10 @@ export class BackupPass {
   readonly omissions: Omission[] = []
   /** Whether the cluster deleted jobs before the pass could save them. Another pass may then be more consistent. */
   needsAnotherPass = false
+
+  recordOmission(code: Omission['code'], topicId: string | null, message: string, hint: string): void {
+    this.omissions.push({ code, topicId, message, hint })
+  }
 
   recordFailure(error: StratalogError, topicId: string | null, part?: Omission['part']): void {
     const hint = error.hint || 'run `stratalog backup` again'

@@ -1,5 +1,4 @@
 /** Presents a cluster's tiered history as a backup, so that one restore serves both. */
-
 import {
   type BackupGroup,
   type ClusterManifest,
@@ -54,6 +53,7 @@ export interface HistorySelection {
 }
 
 const REQUESTS_IN_FLIGHT_MAX = 32
+const FORMAT_FIELDS = { format: BACKUP_FORMAT, version: BACKUP_VERSION } as const
 
 /**
  * Returns null if the location has no cluster manifest.
@@ -83,7 +83,7 @@ export async function openTieredSource(
   histories.dropUnreadEnds(topics, groups)
   const asOf = new Date(cluster.writtenAtMs).toISOString()
   const { release, clusterId, foundingId, settings, schemas } = cluster
-  const identity = { format: BACKUP_FORMAT, version: BACKUP_VERSION, release, clusterId, foundingId } as const
+  const identity = { ...FORMAT_FIELDS, release, clusterId, foundingId }
   const access = cluster.access as BackupAccess
   return {
     manifest: { ...identity, createdAt: asOf, asOf, topics, groups, access, settings, schemas, omissions },
@@ -102,13 +102,7 @@ export async function historiesAsBackup(
   await histories.load(saved)
   const topics = saved.map((topic) => histories.topicOf(topic))
   const asOf = new Date().toISOString()
-  const identity = {
-    format: BACKUP_FORMAT,
-    version: BACKUP_VERSION,
-    release: VERSION,
-    clusterId,
-    foundingId: null,
-  } as const
+  const identity = { ...FORMAT_FIELDS, release: VERSION, clusterId, foundingId: null }
   return {
     manifest: { ...identity, createdAt: asOf, asOf, topics, groups: [], access: null, settings: null, omissions: [] },
     reader: new BackupReader(storage),

@@ -26,10 +26,8 @@ export class ShutdownSignal implements Disposable {
   constructor() {
     const hasTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor))
     let firstAtMs: number | null = null
-    let resolve: (signal: StopSignal) => void = () => {}
-    this.received = new Promise((resolveReceived) => {
-      resolve = resolveReceived
-    })
+    const { promise, resolve } = Promise.withResolvers<StopSignal>()
+    this.received = promise
     this.#listener = (signal) => {
       if (signal === 'SIGHUP' && !hasTerminal) return
       if (firstAtMs === null) {

@@ -1,4 +1,6 @@
 /** Errors of the CLI itself. Cluster errors are StratalogErrors. */
+import { readFileSync } from 'node:fs'
+import { isStratalogError } from '@stratalog/proto'
 import type { CommandErrorCode } from '@stratalog/proto/diagnostic-codes'
 import { EXIT_STATUS, type ExitStatus } from './exit-status.ts'
 
@@ -71,6 +73,23 @@ export function fileError(path: string, cause: unknown): CommandError {
     return new CommandError('FILE_NOT_FOUND', `${path} does not exist`, 'check the path')
   }
   return new CommandError('FILE_UNREADABLE', `${path} cannot be read (${code})`, 'check its permissions and type')
+}
+
+/** Reads a file that the user has named. Errors: those of {@link fileError}. */
+export function readUserFile(path: string): Buffer {
+  try {
+    return readFileSync(path)
+  } catch (cause) {
+    throw fileError(path, cause)
+  }
+}
+
+/** Returns a rejection handler that gives `fallback` for any error of the cluster, and rethrows others. */
+export function fallbackOnClusterError<Fallback>(fallback: Fallback): (error: unknown) => Fallback {
+  return (error) => {
+    if (isStratalogError(error)) return fallback
+    throw error
+  }
 }
 
 /**

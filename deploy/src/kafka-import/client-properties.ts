@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { type ConnectionOptions, createSecureContext, type SecureVersion } from 'node:tls'
 import { messageOf } from '@stratalog/proto'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
-import { usageError } from '../diagnostics/command-error.ts'
-import { type Properties, readFile } from './properties-file.ts'
+import { readUserFile, usageError } from '../diagnostics/command-error.ts'
+import type { Properties } from './properties-file.ts'
 import { certificatesOf } from './trust-store.ts'
 
 export interface SaslCredentials {
@@ -109,7 +109,8 @@ function loginOf(properties: Properties): { user: string; password: string } {
 }
 
 function tlsOf(properties: Properties): ConnectionOptions {
-  const fileAt = (key: string): Buffer | undefined => (properties.get(key) ? readFile(properties.get(key)!) : undefined)
+  const fileAt = (key: string): Buffer | undefined =>
+    properties.get(key) ? readUserFile(properties.get(key)!) : undefined
   // The lines of an inline certificate may have been joined.
   const inline = (key: string): string | undefined =>
     properties.get(key)?.replace(/\s*(-----[A-Z ]+-----)\s*/g, '\n$1\n')
@@ -174,10 +175,12 @@ function trustedIn(store: Buffer, properties: Properties): string[] {
 function authoritiesAt(location: string | undefined): Buffer | undefined {
   if (!location || location === 'probe') return undefined
   const statOf = (path: string) => statSync(path, { throwIfNoEntry: false })
-  if (!statOf(location)?.isDirectory()) return readFile(location)
+  if (!statOf(location)?.isDirectory()) return readUserFile(location)
   const files = readdirSync(location).map((name) => join(location, name))
   // OpenSSL finds them by the hash of their subject, and so trusts no other file there.
   const hashed = files.filter((path) => /[\da-f]{8}\.\d+$/.test(path))
-  const texts = (hashed.length > 0 ? hashed : files).flatMap((path) => (statOf(path)?.isFile() ? readFile(path) : []))
+  const texts = (hashed.length > 0 ? hashed : files).flatMap((path) =>
+    statOf(path)?.isFile() ? readUserFile(path) : [],
+  )
   return Buffer.from(texts.filter((text) => text.includes('CERTIFICATE-----')).join('\n'))
 }

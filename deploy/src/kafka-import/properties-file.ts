@@ -1,8 +1,7 @@
 /** Reads a `client.properties` file of Kafka's tools or of librdkafka. */
 import { isUtf8 } from 'node:buffer'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileError, usageError } from '../diagnostics/command-error.ts'
+import { readUserFile, usageError } from '../diagnostics/command-error.ts'
 
 export type Properties = ReadonlyMap<string, string>
 
@@ -17,7 +16,7 @@ const USED_KEY = /^(ssl|sasl|security|basic|bearer|enable\.ssl|schema\.registry)
 /** Kafka's config providers, by the usual name. Source: KIP-421. */
 const PROVIDERS: ReadonlyMap<string, Provider> = new Map<string, Provider>([
   ['file', (path, key) => parse(path).get(key)],
-  ['directory', (path, key) => readFile(join(path, key)).toString()],
+  ['directory', (path, key) => readUserFile(join(path, key)).toString()],
   ['env', (_, key) => process.env[key]],
 ])
 const PROVIDER_CLASS = /\.(File|Directory|Env)(?:Var)?ConfigProvider$/
@@ -41,7 +40,7 @@ export function readProperties(path: string): Properties {
 
 function parse(path: string): Properties {
   const properties = new Map<string, string>()
-  const bytes = readFile(path)
+  const bytes = readUserFile(path)
   // Kafka's tools read ISO 8859-1, and librdkafka's read UTF-8.
   const text = isUtf8(bytes) ? new TextDecoder().decode(bytes) : bytes.toString('latin1')
   if (LIBRDKAFKA_KEY.test(text) && !JAVA_KEY.test(text))
@@ -59,13 +58,4 @@ function unescaped(value: string): string {
     if (code.includes('\n')) return ''
     return code.length === 5 ? String.fromCharCode(Number.parseInt(code.slice(1), 16)) : (ESCAPES[code] ?? code)
   })
-}
-
-/** Errors: those of a file. */
-export function readFile(path: string): Buffer {
-  try {
-    return readFileSync(path)
-  } catch (cause) {
-    throw fileError(path, cause)
-  }
 }

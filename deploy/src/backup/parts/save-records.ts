@@ -2,7 +2,6 @@
  * The part of a backup that saves topics, with their settings and the records that the backup does not have yet. One
  * *run* of the backup command makes one or more *passes* over the cluster.
  */
-
 import { randomUUID } from 'node:crypto'
 import type { BackupOffset } from '@stratalog/bucket'
 import {
@@ -209,7 +208,7 @@ async function copyPartition(
   try {
     if (!(await backUpPartition(run.client, { ...context, onMissed, onLostFile }, topic, partition, end))) {
       const message = `${name} was compacted faster than it was read, so some keys may be missing or outdated`
-      pass.omissions.push({ code: 'OVERTAKEN', topicId, message, hint: 'raise min.compaction.lag.ms of the topic' })
+      pass.recordOmission('OVERTAKEN', topicId, message, 'raise min.compaction.lag.ms of the topic')
     }
   } catch (error) {
     const cause = nonFatalError(error)
@@ -220,12 +219,7 @@ async function copyPartition(
   if (deletesDoneJobs && hasLostUnfinishedJobs(pass, task)) {
     pass.needsAnotherPass = true
     const message = `jobs of ${name} were finished and deleted during the run, so their results or dead letters may be missing`
-    pass.omissions.push({
-      code: 'OVERTAKEN',
-      topicId,
-      message,
-      hint: 'run the backup again when the queue is less busy',
-    })
+    pass.recordOmission('OVERTAKEN', topicId, message, 'run the backup again when the queue is less busy')
   }
 }
 
@@ -257,7 +251,7 @@ async function checkVisibility({ client: { admin }, options: { signal } }: Backu
     if (result.status === 'fulfilled' || !nonFatalError(result.reason).code.endsWith('_AUTHORIZATION_FAILED')) continue
     const message = `some ${kind} may be missing, because the user may not see all`
     const hint = `grant Describe on all ${kind}, or select topics with --topic`
-    pass.omissions.push({ code: 'NOT_AUTHORIZED', topicId: null, message, hint })
+    pass.recordOmission('NOT_AUTHORIZED', null, message, hint)
   }
 }
 
@@ -287,12 +281,7 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass): Promise<void
       else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.recordFailure(cause, topicId)
       else {
         const message = `${name} was not updated, because the user may no longer see it`
-        pass.omissions.push({
-          code: 'NOT_AUTHORIZED',
-          topicId,
-          message,
-          hint: 'grant Read and DescribeConfigs on the topic',
-        })
+        pass.recordOmission('NOT_AUTHORIZED', topicId, message, 'grant Read and DescribeConfigs on the topic')
       }
     }
   })

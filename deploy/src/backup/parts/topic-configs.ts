@@ -1,5 +1,4 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
-
 import type { BackupTopic } from '@stratalog/bucket/backup'
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
@@ -29,12 +28,8 @@ export async function saveTopicConfigs(
     const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
     if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return pass.recordFailure(cause, topicId)
-    pass.omissions.push({
-      code: 'NOT_AUTHORIZED',
-      topicId,
-      message: `the settings of ${name} were not saved, so a restore gives it the default retention`,
-      hint: 'grant DescribeConfigs on the topic',
-    })
+    const message = `the settings of ${name} were not saved, so a restore gives it the default retention`
+    pass.recordOmission('NOT_AUTHORIZED', topicId, message, 'grant DescribeConfigs on the topic')
   }
 }
 

@@ -1,5 +1,4 @@
 /** The `stratalog backup` command: runs a backup and prints its progress and report. */
-
 import { currentFiles, recordFiles } from '@stratalog/bucket/backup'
 import { formatCount, pluralize } from '@stratalog/proto'
 import type { BackupProgress } from '../../backup/backup-run.ts'
@@ -9,7 +8,6 @@ import { BackupWriter } from '../../backup/backup-writer.ts'
 import { assertComplete } from '../../backup/omissions.ts'
 import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
 import { type CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
@@ -17,24 +15,17 @@ import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import type { CopyOptions } from './copy-options.ts'
 
-export interface BackupCommandOptions extends ClusterOptions {
-  readonly topic?: readonly string[]
+export interface BackupCommandOptions extends CopyOptions {
   /** Whether to back up users, ACLs and quotas. False with `--no-access`. */
   readonly access: boolean
   /** Whether to back up broker settings. False with `--no-settings`. */
   readonly settings: boolean
-  /** Whether to back up the schema registry. False with `--no-schemas`. */
-  readonly schemas: boolean
   /** How long to wait for open transactions, in ms. */
   readonly transactionWait: number
   readonly prune?: true
-  readonly parallel: number
-  /** In bytes per second. */
-  readonly rateLimit?: number
   readonly skipCorrupt?: true
-  readonly allowIncomplete?: true
-  readonly quiet?: true
 }
 
 /** After Ctrl-C, the records that were read and the manifest may still be stored for this long. */
@@ -48,7 +39,7 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
   await using storage = BackupStorage.open(pathOrUrl)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal, SHUTDOWN_GRACE_MS)
-  const progressLine = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(options.output)
   const startedMs = performance.now()
   let lastProgress: BackupProgress | null = null
   try {

@@ -1,5 +1,4 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
-
 import type { BackupManifest } from '@stratalog/bucket/backup'
 import { DEAD_SUFFIX, formatCount, pluralize } from '@stratalog/proto'
 import { BackupStorage } from '../../backup/backup-storage.ts'
@@ -13,33 +12,25 @@ import { openRestoreSource } from '../../backup/restore-source.ts'
 import { planSchemas, subjectsOfTopics } from '../../backup/schema-plan.ts'
 import type { RestoreSource } from '../../backup/tiered-source.ts'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
-import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { withClient } from '../cluster/connect.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import type { CopyInOptions } from './copy-options.ts'
 
-export interface RestoreCommandOptions extends ClusterOptions {
-  readonly topic?: readonly string[]
-  readonly exclude?: readonly string[]
+export interface RestoreCommandOptions extends CopyInOptions {
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
-  readonly replicationFactor?: number
-  /** False with `--no-access`. The next four fields have similar options. */
+  /** False with `--no-access`. The next three fields have similar options. */
   readonly access: boolean
   readonly settings: boolean
   readonly groups: boolean
   readonly remoteStorage: boolean
-  readonly schemas: boolean
   readonly allSchemas?: true
   readonly clusterId?: string
-  readonly parallel: number
-  readonly rateLimit?: number
-  readonly allowIncomplete?: true
-  readonly dryRun?: true
-  readonly quiet?: true
 }
 
 /** Errors: INCOMPLETE (status 6) if some state is missing or was not restored; INTERRUPTED; cluster and storage errors. */
@@ -70,7 +61,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
     return assertComplete('the restore', unaccepted)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
-  const progressLine = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(options.output)
   try {
     await withClient(options, async (client) => {
       const startedMs = performance.now()

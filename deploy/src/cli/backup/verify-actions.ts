@@ -31,7 +31,7 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
   await using storage = BackupStorage.open(pathOrUrl)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
-  const progressLine = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(options.output)
   try {
     const { location } = storage
     const isDataDirectoryCopy = location.kind === 'directory' && isDataDirectory(location.path)

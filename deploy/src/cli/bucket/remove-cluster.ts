@@ -4,7 +4,6 @@
  * An idle cluster writes nothing to its bucket, and a running one may be unreachable from here. So the cluster counts as
  * lost only if both signs agree: none of its brokers accepts a connection, and it has not written for a while.
  */
-import { connect } from 'node:net'
 import {
   deleteKeys,
   listClusterManifests,
@@ -13,12 +12,13 @@ import {
   openStore,
   parsePathOrUrl,
 } from '@stratalog/bucket'
-import { type BrokerAddress, type Client, formatAddress } from '@stratalog/client'
+import { type Client, formatAddress } from '@stratalog/client'
 import { formatCount, mapConcurrently, pluralize } from '@stratalog/proto'
 import { formatNames } from '../../backup/backup-summary.ts'
 import { selectCluster } from '../../backup/tiered-source.ts'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { probeConnection } from '../cluster/probe-connection.ts'
 import { confirm } from '../confirm.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
@@ -45,7 +45,6 @@ interface RemovedTopic {
   readonly isInThisCluster: boolean
 }
 
-const CONNECT_TIMEOUT_MS = 3000
 const DELETED_PAGE_KEYS_MAX = 1000
 
 const COLUMNS: readonly Column<RemovedTopic>[] = [
@@ -129,7 +128,7 @@ async function findRemovable(
 async function assertNoBrokerResponds({ manifest }: ClusterHistory, reusedAddresses: readonly string[]): Promise<void> {
   const saved = (manifest.brokers ?? []).map((broker) => ({ ...broker, brokerId: null }))
   const probed = saved.filter((broker) => !reusedAddresses.includes(formatAddress(broker)))
-  const results = await mapConcurrently(probed, acceptsConnection)
+  const results = await mapConcurrently(probed, async (broker) => (await probeConnection(broker)) === null)
   const listening = probed.filter((_, index) => results[index]).map(formatAddress)
   if (listening.length === 0) return
   const message = `cluster ${manifest.clusterId} may be running: its brokers' addresses accept connections: ${formatNames(listening)}`
@@ -137,14 +136,6 @@ async function assertNoBrokerResponds({ manifest }: ClusterHistory, reusedAddres
     message,
     'stop its brokers; if another server has taken over an address, name it with --reused-address',
   )
-}
-
-function acceptsConnection({ host, port }: BrokerAddress): Promise<boolean> {
-  const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS })
-  return new Promise<boolean>((resolve) => {
-    socket.on('connect', () => resolve(true))
-    for (const event of ['error', 'timeout']) socket.on(event, () => resolve(false))
-  }).finally(() => socket.destroy())
 }
 
 function assertIdle({ manifest, topics, state }: ClusterHistory, idleMsMin: number): void {

@@ -125,7 +125,7 @@ async function createReport(url: string, { topic, deep, output }: VerifyBucketOp
   const store = openStore(parsePathOrUrl(url))
   const isDeep = deep === true
   using shutdown = new ShutdownSignal()
-  const progressLine = new ProgressLine(process.stderr, output)
+  const progressLine = new ProgressLine(output)
   const progress = { objectCount: 0, bytes: 0 }
   const onObject = (bytes: number): void => {
     progress.objectCount++
@@ -199,15 +199,15 @@ async function auditHistory(store: ObjectStore, options: HistoryAuditOptions): P
   const { topic, isDeep, signal, onObject } = options
   const all = await findTopics(store, signal)
   const topics = topic === undefined ? all : await selectTopics(store, all, topic, signal)
-  const locations = await flatMapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, async (location) =>
+  const locations = await flatMapConcurrently(topics, async (location) =>
     (await listPartitions(store, location, { signal })).map((partition) => ({ ...location, partition })),
   )
-  return await flatMapConcurrently(locations, PARTITIONS_IN_FLIGHT_MAX, async (location) => {
+  return await mapConcurrently(locations, PARTITIONS_IN_FLIGHT_MAX, async (location): Promise<VerifiedPartition> => {
     const { clusterId, directoryName, topicId, partition } = location
     const auditOptions = { topicId, partition, isDeep, signal, onObject }
     const directory = partitionDirectory(location, partition)
     const { manifest, problems } = await auditPartition(store, directory, auditOptions)
-    const verified: VerifiedPartition = {
+    return {
       clusterId,
       topic: manifest?.topic ?? directoryName,
       topicId,
@@ -218,7 +218,6 @@ async function auditHistory(store: ObjectStore, options: HistoryAuditOptions): P
       bytes: manifest?.bytes ?? 0,
       problems: problems.map((problem) => ({ ...problem, key: `${directory}/${problem.key}` })),
     }
-    return [verified]
   })
 }
 
@@ -226,11 +225,7 @@ async function findTopics(store: ObjectStore, signal: AbortSignal): Promise<Topi
   const topics: TopicLocation[][] = []
   for (const clusterId of await listClusterIds(store, { signal })) {
     const names = await listTopicNames(store, clusterId, { signal })
-    topics.push(
-      await flatMapConcurrently(names, REQUESTS_IN_FLIGHT_MAX, (name) =>
-        listTopicLocations(store, clusterId, name, { signal }),
-      ),
-    )
+    topics.push(await flatMapConcurrently(names, (name) => listTopicLocations(store, clusterId, name, { signal })))
   }
   if (topics.length > 0) return topics.flat()
   const hint = "specify the brokers' remote.storage.url; for a backup, use `stratalog backup verify`"
@@ -244,14 +239,13 @@ async function selectTopics(
   nameOrId: string,
   signal: AbortSignal,
 ): Promise<TopicLocation[]> {
-  const selected = await flatMapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
+  const selected = await flatMapConcurrently(topics, async (topic) => {
     if (topic.directoryName === nameOrId || topic.topicId === nameOrId) return [topic]
     const [partition] = await listPartitions(store, topic, { signal })
     if (partition === undefined) return []
     try {
-      const manifest = await readCurrentManifest(new SubdirectoryStore(store, partitionDirectory(topic, partition)), {
-        signal,
-      })
+      const directory = new SubdirectoryStore(store, partitionDirectory(topic, partition))
+      const manifest = await readCurrentManifest(directory, { signal })
       return manifest?.topic === nameOrId ? [topic] : []
     } catch (error) {
       if (!isLostObject(error)) throw error
@@ -266,12 +260,7 @@ async function selectTopics(
 /** Returns the results in the order of the items. */
 async function flatMapConcurrently<Item, Result>(
   items: readonly Item[],
-  countMax: number,
   task: (item: Item) => Promise<readonly Result[]>,
 ): Promise<Result[]> {
-  const results: (readonly Result[])[] = items.map(() => [])
-  await mapConcurrently([...items.entries()], countMax, async ([index, item]) => {
-    results[index] = await task(item)
-  })
-  return results.flat()
+  return (await mapConcurrently(items, REQUESTS_IN_FLIGHT_MAX, task)).flat()
 }

@@ -6,11 +6,11 @@
  * Address, TLS and credentials are each taken as a whole from one source, so a user is never paired with another
  * source's password.
  */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { accessFromEnvironment, type ClusterAccess } from '@stratalog/client'
-import { fileError, usageError } from '../../diagnostics/command-error.ts'
+import { readUserFile, usageError } from '../../diagnostics/command-error.ts'
 import { ProfileStore } from '../profile/profile-store.ts'
 
 export interface AccessOptions {
@@ -98,13 +98,7 @@ function fromOptions(options: AccessOptions): Variables {
  */
 function readProfile(pathOrName: string, profiles: ProfileStore): Variables {
   const path = profiles.has(pathOrName) && !isFile(pathOrName) ? profiles.pathOf(pathOrName) : pathOrName
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (cause) {
-    throw fileError(path, cause)
-  }
-  return withAbsolutePaths(parseEnv(text), dirname(path))
+  return withAbsolutePaths(parseEnv(readUserFile(path).toString()), dirname(path))
 }
 
 /** A pipe counts as a file. */

@@ -2,9 +2,10 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
+  BROKER_ID_MAX,
+  brokerIdArgument,
   clusterSubcommand,
   durationOption,
-  integerArgument,
   integerListArgument,
   lazyActions,
   listArgument,
@@ -12,11 +13,9 @@ import {
   withOutputOption,
 } from './shared-options.ts'
 
-const BROKER_ID_MAX = 65_535
 const HOST_HELP = 'all brokers of this host, instead of one id'
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const hostAction = lazyActions(() => import('../cluster/host-actions.ts'))
-const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function brokerCommand(): Command {
   const broker = withOutputOption(

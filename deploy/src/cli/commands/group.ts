@@ -1,7 +1,14 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
-import { Command, InvalidArgumentError, Option } from 'commander'
-import { clusterSubcommand, durationArgument, integerArgument, lazyActions, listArgument } from './shared-options.ts'
+import { Command } from 'commander'
+import {
+  choiceListArgument,
+  clusterSubcommand,
+  durationArgument,
+  integerArgument,
+  lazyActions,
+  listArgument,
+} from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
 const INTERVAL_MS_MIN = 100
@@ -25,7 +32,7 @@ const groupAction = lazyActions(() => import('../group/group-actions.ts'))
 export function groupCommand(): Command {
   const group = new Command('group').description('inspect consumer groups and their lag, and reset their offsets')
   clusterSubcommand(group, 'list', 'list the groups of the cluster')
-    .addOption(new Option('--state <state>', `only ${STATES.join(', ')} (repeatable)`).argParser(stateArgument))
+    .option('--state <state>', `only ${STATES.join(', ')} (repeatable)`, choiceListArgument(STATES))
     .action(groupAction('listGroups'))
   clusterSubcommand(group, 'describe', 'show members, partitions, lag, and why the group is stalled')
     .argument('<group>')
@@ -65,10 +72,4 @@ export function groupCommand(): Command {
     .option('--yes', 'do not ask for confirmation')
     .action(groupAction('deleteGroup'))
   return group
-}
-
-function stateArgument(text: string, previous: GroupState[] = []): GroupState[] {
-  const state = STATES.find((name) => name === text)
-  if (state === undefined) throw new InvalidArgumentError(`It must be one of ${STATES.join(', ')}.`)
-  return [...previous, state]
 }

@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { withRecoveryOptions } from './recovery-options.ts'
 import {
+  brokerIdArgument,
   brokerListArgument,
   clusterSubcommand,
   integerArgument,
@@ -9,11 +10,9 @@ import {
   lazyActions,
 } from './shared-options.ts'
 
-const BROKER_ID_MAX = 65_535
 const run = lazyActions(() => import('../partition/partition-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const partitionArgument = integerArgument(0, 2 ** 31 - 1)
-const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function partitionCommand(): Command {
   const partition = new Command('partition').description('show partitions and their replicas, and move them')

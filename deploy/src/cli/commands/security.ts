@@ -1,7 +1,7 @@
 /** `stratalog security`: generates, checks and revokes the certificates of a secured cluster, and its settings. */
-
 import { Command } from 'commander'
 import {
+  BROKER_ID_MAX,
   clusterSubcommand,
   integerArgument,
   integerListArgument,
@@ -11,7 +11,6 @@ import {
   withOutputOption,
 } from './shared-options.ts'
 
-const BROKER_ID_MAX = 65_535
 /** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
 const runRevocation = lazyActions(() => import('../security/revoke-actions.ts'))
 

@@ -2,6 +2,9 @@
 import { parseDuration } from '@stratalog/proto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
+export const BROKER_ID_MAX = 65_535
+export const brokerIdArgument: (text: string) => number = integerArgument(0, BROKER_ID_MAX)
+
 /**
  * Returns a function that turns the name of a module's export into a command action. The module is loaded only when the
  * command runs, which keeps `--help` fast.

@@ -43,16 +43,13 @@ interface Member {
 export class FlightReaders implements AsyncDisposable {
   readonly #members: readonly Member[]
   readonly #readCounter = new ReadCounter()
+  readonly #failure = Promise.withResolvers<never>()
   /** Rejects when a member fails; never resolves. */
-  readonly failed: Promise<never>
-  #fail: (error: unknown) => void = () => {}
+  readonly failed: Promise<never> = this.#failure.promise
   #isLeaving = false
 
   private constructor(members: readonly Member[]) {
     this.#members = members
-    this.failed = new Promise((_, reject) => {
-      this.#fail = reject
-    })
     // Avoids an unhandled rejection if the caller ignores this promise.
     this.failed.catch(() => {})
   }
@@ -109,7 +106,7 @@ export class FlightReaders implements AsyncDisposable {
     try {
       for await (const record of subscription) this.#readCounter.add(name, record)
     } catch (error) {
-      if (!this.#isLeaving) this.#fail(error)
+      if (!this.#isLeaving) this.#failure.reject(error)
     }
   }
 

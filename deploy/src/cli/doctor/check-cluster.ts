@@ -2,7 +2,6 @@
  * The checks of `stratalog doctor` that use the cluster's own description: root causes of problems, disk space, broker
  * versions and notices. A development cluster fails those of fault tolerance and security on purpose.
  */
-
 import type { BrokerHost, ClusterDescription, ClusterProblem } from '@stratalog/client'
 import { BROKER_NOTICES, pluralize } from '@stratalog/proto'
 import { brokersUpText } from '../cluster/broker-table.ts'
@@ -73,11 +72,12 @@ function checkDisks({ brokers, causes }: ClusterDescription): Finding[] {
 }
 
 function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
-  const byVersion = new Map<string, number[]>()
-  for (const { version, brokerId } of brokers) {
-    if (version !== '') byVersion.set(version, [...(byVersion.get(version) ?? []), brokerId])
-  }
-  const versions = Array.from(byVersion, ([version, ids]) => `${version} on ${ids.join(', ')}`)
+  const byVersion = Map.groupBy(brokers, ({ version }) => version)
+  byVersion.delete('')
+  const versions = Array.from(
+    byVersion,
+    ([version, list]) => `${version} on ${list.map((each) => each.brokerId).join(', ')}`,
+  )
   if (versions.length > 1) {
     const text = `the brokers run different releases: ${versions.join('; ')}. Upgrade the others one by one`
     return [finding('warning', 'versions', text, 'stratalog cluster health')]

@@ -1,8 +1,8 @@
 /** Finds topics with Kafka settings that have no effect in Stratalog, or that stop writes. */
-
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
+import { fallbackOnClusterError } from '../../diagnostics/command-error.ts'
 import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
@@ -61,12 +61,8 @@ export function suspectSettings(topics: readonly Topic[], defaults: ReadonlyMap<
 /** Reads the topic defaults from one broker; empty if none reports them. */
 async function topicDefaults(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Map<string, string>> {
   const broker = brokers.find(({ state }) => state !== 'unreachable')
-  try {
-    const entries = broker === undefined ? [] : await admin.describeBrokerConfig(broker.brokerId)
-    const defaults = entries.filter(({ key }) => key.startsWith(TOPIC_DEFAULTS_PREFIX))
-    return new Map(defaults.map(({ key, value }) => [key.slice(TOPIC_DEFAULTS_PREFIX.length), value ?? '']))
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return new Map()
-  }
+  if (broker === undefined) return new Map()
+  const entries = await admin.describeBrokerConfig(broker.brokerId).catch(fallbackOnClusterError([]))
+  const defaults = entries.filter(({ key }) => key.startsWith(TOPIC_DEFAULTS_PREFIX))
+  return new Map(defaults.map(({ key, value }) => [key.slice(TOPIC_DEFAULTS_PREFIX.length), value ?? '']))
 }

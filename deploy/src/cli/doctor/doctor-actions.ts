@@ -1,7 +1,5 @@
 /** `stratalog doctor`: checks the cluster, its hosts and their reachability from this host, and suggests fixes. */
-
 import { writeFile } from 'node:fs/promises'
-import { connect } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import {
   type AdminClient,
@@ -14,9 +12,10 @@ import {
 import { listQueues } from '@stratalog/consumer'
 import { pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
-import { CommandError, rejectIf } from '../../diagnostics/command-error.ts'
+import { CommandError, fallbackOnClusterError, rejectIf } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { probeConnection } from '../cluster/probe-connection.ts'
 import { printList } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { checkCluster, checkSecurity, checkTolerance } from './check-cluster.ts'
@@ -38,8 +37,6 @@ interface BundleContents {
   readonly hostsReport: HostsReport
   readonly findings: readonly Finding[]
 }
-
-const TIMEOUT_MS = 3000
 
 /** Runs all checks and prints their findings. Errors: `UNHEALTHY` (exit status 6) if a check finds a problem. */
 export async function runDoctor(options: ClusterOptions & { readonly bundle?: string }): Promise<void> {
@@ -97,7 +94,7 @@ async function checkPorts(brokers: readonly BrokerDescription[]): Promise<Findin
   const endpoints = brokers.flatMap(({ brokerId, address, state }) => {
     return address === null || state === 'unreachable' ? [] : [{ brokerId, address }]
   })
-  const faults = await Promise.all(endpoints.map(({ address }) => probeConnection(address.host, address.port)))
+  const faults = await Promise.all(endpoints.map(({ address }) => probeConnection(address)))
   const found = endpoints.flatMap(({ brokerId, address }, i) => {
     const fault = faults[i] ?? null
     if (fault === null) return []
@@ -109,29 +106,12 @@ async function checkPorts(brokers: readonly BrokerDescription[]): Promise<Findin
     : [finding('ok', 'ports', `this host reaches ${pluralize(endpoints.length, 'broker')} at the advertised address`)]
 }
 
-/** Returns the reason why connecting failed, or null on success. */
-function probeConnection(host: string, port: number): Promise<string | null> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: TIMEOUT_MS })
-    const finish = (fault: string | null): void => {
-      socket.destroy()
-      resolve(fault)
-    }
-    socket.once('connect', () => finish(null))
-    socket.once('timeout', () => finish(`no response within ${TIMEOUT_MS} ms`))
-    socket.once('error', (error: NodeJS.ErrnoException) => finish(error.code ?? error.message))
-  })
-}
-
 /**
  * The check of `stratalog doctor` for queues whose jobs are kept for a group without workers.
  * Finds nothing if the brokers cannot list queues; other checks report why.
  */
 async function checkQueues(client: Client): Promise<Finding[]> {
-  const queues = await listQueues(client).catch((error: unknown) => {
-    if (isStratalogError(error)) return []
-    throw error
-  })
+  const queues = await listQueues(client).catch(fallbackOnClusterError([]))
   return queues.flatMap(({ name, groups }) => {
     const own = groups.find(({ group }) => group === name)
     if (groups.length < 2 || !own?.ready || own.taken !== 0 || own.waitingWorkers !== 0) return []

@@ -4,9 +4,8 @@
  * Groups are described concurrently, so that thousands of them take only seconds. Errors for individual groups are
  * reported after the table.
  */
-
 import { type AdminClient, type GroupListing, isStratalogError, StratalogError } from '@stratalog/client'
-import { formatCount } from '@stratalog/proto'
+import { formatCount, mapConcurrently } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
@@ -81,22 +80,18 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
   const { groups, errors: listErrors } = await admin.listGroups()
   const lags: GroupLag[] = []
   const errors = [...listErrors]
-  const remainingGroups = groups.values()
-  const describeRemainingGroups = async (): Promise<void> => {
-    for (const { groupId } of remainingGroups) {
-      try {
-        const { state, members, workerCount, partitions, reasons } = await admin.describeGroup(groupId)
-        const chosen = partitions.filter((partition) => selections === null || isSelected(selections, partition))
-        if (selections !== null && chosen.length === 0) continue
-        lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen), reasons })
-      } catch (error) {
-        if (!isStratalogError(error)) throw error
-        // The group was deleted after it was listed.
-        if (error.code !== 'GROUP_ID_NOT_FOUND') errors.push(error)
-      }
+  await mapConcurrently(groups, CONCURRENCY, async ({ groupId }) => {
+    try {
+      const { state, members, workerCount, partitions, reasons } = await admin.describeGroup(groupId)
+      const chosen = partitions.filter((partition) => selections === null || isSelected(selections, partition))
+      if (selections !== null && chosen.length === 0) return
+      lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen), reasons })
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      // The group was deleted after it was listed.
+      if (error.code !== 'GROUP_ID_NOT_FOUND') errors.push(error)
     }
-  }
-  await Promise.all(Array.from({ length: CONCURRENCY }, describeRemainingGroups))
+  })
   return { lags, errors }
 }
 

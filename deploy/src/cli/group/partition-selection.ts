@@ -44,10 +44,8 @@ export function formatPartitions(partitions: readonly number[]): string {
 }
 
 export function groupByTopic(topicPartitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
-  const partitionsByTopic = new Map<string, number[]>()
-  for (const { topic, partition } of topicPartitions)
-    partitionsByTopic.set(topic, [...(partitionsByTopic.get(topic) ?? []), partition])
-  return [...partitionsByTopic].map(([topic, partitions]) => ({ topic, partitions }))
+  const byTopic = Map.groupBy(topicPartitions, ({ topic }) => topic)
+  return Array.from(byTopic, ([topic, list]) => ({ topic, partitions: list.map(({ partition }) => partition) }))
 }
 
 /** Formats partitions as `flights:0-2 access:1`, or `-` if there are none. */

@@ -30,7 +30,8 @@ import { readProperties } from '../../kafka-import/properties-file.ts'
 import { readAccess, readSizes } from '../../kafka-import/source-state.ts'
 import { Stage } from '../../kafka-import/stage.ts'
 import { accessOfService } from '../../kafka-import/write-state.ts'
-import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import type { CopyInOptions } from '../backup/copy-options.ts'
+import { withClient } from '../cluster/connect.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -63,24 +64,14 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   leftColumn('CUTOVER', ({ cutover }) => cutover),
 ]
 
-export interface KafkaImportOptions extends ClusterOptions {
+export interface KafkaImportOptions extends CopyInOptions {
   readonly from: string
   readonly commandConfig?: string
   readonly fromRegistry?: string
-  /** False with `--no-schemas`. */
-  readonly schemas: boolean
-  readonly allowIncomplete?: true
-  readonly dryRun?: true
   readonly follow?: true
   readonly finish?: true
-  readonly topic?: readonly string[]
   readonly group?: readonly string[]
-  readonly exclude?: readonly string[]
   readonly stage: string
-  readonly replicationFactor?: number
-  readonly parallel: number
-  readonly rateLimit?: number
-  readonly quiet?: true
 }
 
 /** Short, so that a wrong address is reported quickly. */
@@ -98,7 +89,7 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
   using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   setMaxListeners(0, signal)
-  const progress = new ProgressLine(process.stderr, options.output)
+  const progress = new ProgressLine(options.output)
   try {
     using kafka = new KafkaCluster(addresses, security, signal)
     await kafka.retrying(() => kafka.refresh(), CONNECT_TIMEOUT_MS)

@@ -13,13 +13,11 @@ const BAR_WIDTH = 24
  * JSON.
  */
 export class ProgressLine {
-  readonly #stream: NodeJS.WriteStream
   readonly #format: OutputFormat
   #printedAtMs: number = performance.now()
   #isDrawn = false
 
-  constructor(stream: NodeJS.WriteStream, format: OutputFormat) {
-    this.#stream = stream
+  constructor(format: OutputFormat) {
     this.#format = format
   }
 
@@ -28,20 +26,20 @@ export class ProgressLine {
    * @param data the progress for JSON output.
    */
   show(line: string, data: unknown = null): void {
-    if (this.#stream.isTTY && this.#format === 'table') {
+    if (process.stderr.isTTY && this.#format === 'table') {
       this.#isDrawn = true
-      this.#stream.write(`\r${escapeLine(line)}\u001b[K`)
+      process.stderr.write(`\r${escapeLine(line)}\u001b[K`)
       return
     }
     const intervalMs = this.#format === 'table' ? LOG_INTERVAL_MS : JSON_INTERVAL_MS
     if (performance.now() - this.#printedAtMs < intervalMs) return
     this.#printedAtMs = performance.now()
-    this.#stream.write(`${escapeLine(this.#format === 'table' ? line : JSON.stringify({ progress: data }))}\n`)
+    process.stderr.write(`${escapeLine(this.#format === 'table' ? line : JSON.stringify({ progress: data }))}\n`)
   }
 
   /** Clears the line on a terminal. */
   stop(): void {
-    if (this.#isDrawn) this.#stream.write('\r\u001b[K')
+    if (this.#isDrawn) process.stderr.write('\r\u001b[K')
     this.#isDrawn = false
   }
 }

@@ -3,7 +3,6 @@
  *
  * It exits on the first error, and reports the line up to which all records are acknowledged and how to resume.
  */
-
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
 import { pluralize } from '@stratalog/proto'
@@ -213,7 +212,7 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
 function showProgress(sender: InputSender, inputs: readonly InputSource[]): () => void {
   const areSizesKnown = inputs.every(({ totalBytes }) => totalBytes !== null)
   const totalBytes = areSizesKnown ? inputs.reduce((sum, input) => sum + (input.totalBytes ?? 0), 0) : null
-  const line = new ProgressLine(process.stderr, 'table')
+  const line = new ProgressLine('table')
   const startedAtMs = performance.now()
   const timer = setInterval(() => {
     const { recordCount, inputBytes: bytes, acknowledgedCount } = sender

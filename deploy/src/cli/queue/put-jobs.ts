@@ -2,7 +2,6 @@
  * `stratalog queue put`: puts jobs from arguments, files or standard input. It exits on the first error, and reports
  * the line to resume from.
  */
-
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError } from '@stratalog/client'
 import type { PutOptions, Queue } from '@stratalog/consumer'
@@ -40,7 +39,7 @@ interface InputJob {
   readonly inputPosition: InputPosition | null
 }
 
-interface JobInputOptions {
+interface JobInput {
   readonly inputs: readonly InputSource[]
   readonly options: InputOptions
   readonly rules: InputRules
@@ -51,81 +50,61 @@ interface JobInputOptions {
 /** Maximum jobs per batch. It equals the broker's limit on delayed jobs per request. */
 const BATCH_COUNT_MAX = 1000
 
-/** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
-class JobInput {
-  readonly #options: JobInputOptions
-
-  constructor(options: JobInputOptions) {
-    this.#options = options
-  }
-
-  /**
-   * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid,
-   * the jobs before it are yielded before the error is thrown.
-   * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
-   */
-  async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
-    const { inputs, options, rules, encoder, signal } = this.#options
-    const openReader = readerFactory(options, rules, encoder)
-    for (const [index, input] of inputs.entries()) {
-      const [lines, inputRules] = await openReader(input.name, index)
-      for await (const batch of lines.read(readInput(input, signal)))
-        yield* this.#batchesOf(batch, lines, inputRules, index)
-      checkSkipLines(this.#linesToSkip(index), lines)
-    }
-  }
-
-  #linesToSkip(inputIndex: number): number {
-    return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
-  }
-
-  async *#batchesOf(
-    completeLines: Iterable<Buffer>,
-    lines: LineLocation,
-    rules: InputRules,
-    inputIndex: number,
-  ): AsyncGenerator<InputJob[], void, undefined> {
-    let batch: InputJob[] = []
-    try {
-      for (const line of completeLines) {
-        const { lineNumber } = lines
-        if (lineNumber <= this.#linesToSkip(inputIndex)) continue
-        const record = readInputRecord(line, lines, rules)
-        if (record === null) continue
-        if (record.jsonParts?.[0]?.part === 'key')
-          throw invalidLine(lines, 'has a key schema', 'the key of a job is text')
-        const encoded = this.#options.encoder.encode(record, lines)
-        const content = this.#contentOf(encoded instanceof Promise ? await encoded : encoded, lines)
-        batch.push({ ...content, inputPosition: { inputIndex, lineNumber } })
-        if (batch.length < BATCH_COUNT_MAX) continue
-        yield batch
-        batch = []
+/**
+ * Reads jobs from files or standard input, in the same formats as `stratalog produce`. Yields them as soon as their
+ * lines are complete, so that input from a pipe is not delayed. If a line is invalid, the jobs before it are yielded
+ * before the error is thrown.
+ * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
+ */
+async function* inputBatches({ inputs, options, rules, encoder, signal }: JobInput): AsyncGenerator<InputJob[], void> {
+  const openReader = readerFactory(options, rules, encoder)
+  for (const [inputIndex, input] of inputs.entries()) {
+    const [lines, inputRules] = await openReader(input.name, inputIndex)
+    const skippedCount = inputIndex === 0 ? (options.skipLines ?? 0) : 0
+    for await (const completeLines of lines.read(readInput(input, signal))) {
+      let batch: InputJob[] = []
+      try {
+        for (const line of completeLines) {
+          const { lineNumber } = lines
+          if (lineNumber <= skippedCount) continue
+          const record = readInputRecord(line, lines, inputRules)
+          if (record === null) continue
+          if (record.jsonParts?.[0]?.part === 'key')
+            throw invalidLine(lines, 'has a key schema', 'the key of a job is text')
+          const encoded = encoder.encode(record, lines)
+          const content = contentOf(encoded instanceof Promise ? await encoded : encoded, lines)
+          batch.push({ ...content, inputPosition: { inputIndex, lineNumber } })
+          if (batch.length < BATCH_COUNT_MAX) continue
+          yield batch
+          batch = []
+        }
+      } catch (error) {
+        if (batch.length > 0) yield batch
+        throw error
       }
-    } catch (error) {
       if (batch.length > 0) yield batch
-      throw error
     }
-    if (batch.length > 0) yield batch
+    checkSkipLines(skippedCount, lines)
   }
+}
 
-  /** Extracts a job's key, value and headers from a record. Throws if they are not valid for a job. */
-  #contentOf(
-    { key, value, headers, timestamp, partition, offset }: InputRecord,
-    location: LineLocation,
-  ): Omit<InputJob, 'inputPosition'> {
-    if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
-    if (key !== null && !isUtf8(key))
-      throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')
-    const problem = headerProblem(headers)
-    if (problem !== null) throw invalidLine(location, `has ${problem}`, 'a job has one value for each header')
-    if (offset === undefined && (timestamp ?? partition) !== undefined)
-      throw invalidLine(
-        location,
-        'has a timestamp or a partition, which the queue assigns',
-        'remove them, or use `stratalog produce`',
-      )
-    return { key: key?.toString() ?? null, value, headers }
-  }
+/** Extracts a job's key, value and headers from a record. Throws if they are not valid for a job. */
+function contentOf(
+  { key, value, headers, timestamp, partition, offset }: InputRecord,
+  location: LineLocation,
+): Omit<InputJob, 'inputPosition'> {
+  if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
+  if (key !== null && !isUtf8(key))
+    throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')
+  const problem = headerProblem(headers)
+  if (problem !== null) throw invalidLine(location, `has ${problem}`, 'a job has one value for each header')
+  if (offset === undefined && (timestamp ?? partition) !== undefined)
+    throw invalidLine(
+      location,
+      'has a timestamp or a partition, which the queue assigns',
+      'remove them, or use `stratalog produce`',
+    )
+  return { key: key?.toString() ?? null, value, headers }
 }
 
 /** The output of `queue put`. Ids are written as they arrive, because the input may be endless. */
@@ -269,7 +248,7 @@ export async function putJobs(name: string, values: readonly string[], options: 
     const batches =
       values.length > 0
         ? await argumentBatches(values, inputRules, encoder)
-        : new JobInput({ inputs, options, rules: inputRules, encoder, signal }).batches()
+        : inputBatches({ inputs, options, rules: inputRules, encoder, signal })
     // Validates the options and creates the queue before the first line arrives, which may take long.
     await queue.putMany([], { ...putOptions, signal })
     const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))

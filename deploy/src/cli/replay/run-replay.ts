@@ -5,7 +5,6 @@
  * Memory use is bounded by the data that the replay threads prefetch, plus a few MiB buffered for standard output. A
  * slow reader of standard output applies backpressure.
  */
-
 import { readFile, writeFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, StratalogError } from '@stratalog/client'
@@ -80,7 +79,7 @@ async function run(
   }
   const isAppended = options.append === true && destination !== null
   const earlierRequest = isAppended ? readCheckpoint(checkpointDirOf(request)!)?.request : undefined
-  const bar = new ProgressLine(process.stderr, options.output)
+  const bar = new ProgressLine(options.output)
   let lastProgress: ReplayProgress | null = null
   try {
     const summary = await replay({

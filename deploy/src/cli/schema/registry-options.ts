@@ -1,8 +1,7 @@
 /** Options that select another schema registry than the cluster's own, and that turn decoding off. */
-import { readFileSync } from 'node:fs'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import { type Command, Option } from 'commander'
-import { fileError, usageError } from '../../diagnostics/command-error.ts'
+import { readUserFile, usageError } from '../../diagnostics/command-error.ts'
 
 export interface RegistryFlags {
   readonly schemaRegistry?: string | undefined
@@ -72,18 +71,10 @@ export function resolveSchemaRegistry(
 
 /** Reads the files. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
 export function readRegistryAccess({ url, caFile, token, tokenFile }: RegistryAccess): SchemaRegistryOptions {
-  const bearerToken = tokenFile ? readText(tokenFile).trim() : token || undefined
+  const bearerToken = tokenFile ? readUserFile(tokenFile).toString().trim() : token || undefined
   return {
     url,
     ...(bearerToken === undefined ? {} : { auth: { token: bearerToken } }),
-    ...(caFile ? { tls: { ca: readText(caFile) } } : {}),
-  }
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (cause) {
-    throw fileError(path, cause)
+    ...(caFile ? { tls: { ca: readUserFile(caFile).toString() } } : {}),
   }
 }

@@ -2,7 +2,6 @@
  * `stratalog sql`: converts the records that a query needs to temporary Parquet files, and lets DuckDB query those
  * together with the files of the topics' Iceberg tables.
  */
-
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import type { DuckDBResult } from '@duckdb/node-api'
@@ -110,7 +109,7 @@ class TerminalReporter implements Reporter {
 
   constructor(options: ReportOptions) {
     this.#options = options
-    this.#line = new ProgressLine(process.stderr, options.output)
+    this.#line = new ProgressLine(options.output)
   }
 
   showReading(topic: string, totalBytes: number, bytesRead: () => number): Disposable {

@@ -3,6 +3,7 @@ import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type AdminClient, delay, isStratalogError, StratalogError, type TableInfo } from '@stratalog/client'
 import { shellQuote } from '@stratalog/proto/terminal-text'
+import { fallbackOnClusterError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
 import { START_WRITER_HINT } from './next-steps.ts'
@@ -22,12 +23,7 @@ const POLL_INTERVAL_MS = 250
 
 /** Returns the tables of these topics. They only supplement a command's result, so a failure yields none. */
 export async function findTables(admin: AdminClient, topics: readonly string[]): Promise<readonly TableInfo[]> {
-  try {
-    return await admin.tables.list({ topics })
-  } catch (error) {
-    if (isStratalogError(error)) return []
-    throw error
-  }
+  return await admin.tables.list({ topics }).catch(fallbackOnClusterError([]))
 }
 
 /** Awaits a change of configs. If the broker rejects a relative location, the error's hint has the absolute path. */

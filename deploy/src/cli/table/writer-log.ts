@@ -30,25 +30,12 @@ export class WriterLog {
     this.hasStartedTable ||= event.type === 'started'
     const isLoss = event.type === 'gap' && event.gap.cause === 'deleted'
     if (isLoss || event.type === 'diverged' || event.type === 'unavailable') this.incompleteTopics.add(event.topic)
-    if (event.type === 'failed') {
-      const { code, message, hint } = event.error
-      this.#warn({
-        code,
-        message: `${event.topic === null ? 'table writer' : `table ${event.topic}`}: ${message}`,
-        hint,
-      })
-    } else if (event.type === 'gap') this.#warn(gapWarning(event.topic, event.gap))
-    else if (event.type === 'diverged') this.#warn(divergedWarning(event.topic, event.reason))
-    else if (event.type === 'replaced') this.#warn(replacedWarning(event.topic, event.location))
-    else if (event.type === 'misspelled') this.#warn(misspelledWarning(event.topic, event.field, event.similarField))
-    else if (event.type === 'column-changed') this.#warn(columnWarning(event))
-    else if (event.type === 'unavailable') this.#warn(unavailableWarning(event.topic, event.rowCount))
-    else if (event.type === 'unpartitioned') this.#warn(unpartitionedWarning(event.topic, event.rowCount))
-    else {
+    const report = reportOf(event)
+    if (typeof report === 'string') {
       const { type, ...details } = event
-      this.#printProgress(`table ${event.topic}: ${sentenceOf(event)}`, { event: `table-${type}`, ...details })
-      if (event.type === 'committed') this.#warnAboutRest(event)
-    }
+      this.#printProgress(`table ${event.topic}: ${report}`, { event: `table-${type}`, ...details })
+    } else this.#warn(report)
+    if (event.type === 'committed') this.#warnAboutRest(event)
   }
 
   #warnAboutRest({ topic, rejectedCount, misfitCount }: TableCommitEvent): void {
@@ -71,22 +58,8 @@ export class WriterLog {
   }
 }
 
-function sentenceOf(
-  event: Exclude<
-    TableEvent,
-    {
-      readonly type:
-        | 'failed'
-        | 'gap'
-        | 'diverged'
-        | 'replaced'
-        | 'misspelled'
-        | 'column-changed'
-        | 'unpartitioned'
-        | 'unavailable'
-    }
-  >,
-): string {
+/** Returns the warning for a problem, and a sentence for progress. */
+function reportOf(event: TableEvent): Warning | string {
   switch (event.type) {
     case 'started':
       return `writing to ${event.location}`
@@ -106,6 +79,40 @@ function sentenceOf(
       return `merged small files in version ${event.version}`
     case 'swept':
       return `deleted ${pluralize(event.fileCount, 'unused file')}`
+    case 'failed': {
+      const { code, message, hint } = event.error
+      return { code, message: `${event.topic === null ? 'table writer' : `table ${event.topic}`}: ${message}`, hint }
+    }
+    case 'gap':
+      return gapWarning(event.topic, event.gap)
+    case 'diverged':
+      return divergedWarning(event.topic, event.reason)
+    case 'column-changed':
+      return columnWarning(event)
+    case 'unpartitioned':
+      return {
+        code: 'ROWS_NOT_PARTITIONED',
+        message: `table ${event.topic}: wrote ${pluralize(event.rowCount, 'row')} to unpartitioned files, because the partition values are too numerous or too large`,
+        hint: 'queries stay correct, but skip fewer files; use bucket(N, COLUMN) or a longer time unit in table.partition.by',
+      }
+    case 'unavailable':
+      return {
+        code: 'VALUES_UNAVAILABLE',
+        message: `table ${event.topic}: Debezium left out unchanged large values that the table does not have, so they are null in ${pluralize(event.rowCount, 'row')}`,
+        hint: 'see them with `where _unavailable is not null`; take a new snapshot, and set REPLICA IDENTITY FULL on the source table',
+      }
+    case 'replaced':
+      return {
+        code: 'TABLE_REPLACED',
+        message: `table ${event.topic}: its files have disappeared from ${event.location}; a new table gets the records that the log still has`,
+        hint: 'if that was not intended, stop the writers, and replace the new files with the old ones or mount their volume',
+      }
+    case 'misspelled':
+      return {
+        code: 'FIELD_NOT_FOUND',
+        message: `table ${event.topic}: no record of this commit has the field ${JSON.stringify(event.field)} of table.fields; did you mean ${JSON.stringify(event.similarField)}?`,
+        hint: 'if so, correct table.fields; an existing column keeps its type, so another type needs a new table.location',
+      }
   }
 }
 
@@ -145,36 +152,4 @@ function gapWarning(topic: string, { cause, partition, startOffset, endOffset }:
   }
   const message = `table ${topic}: ${range} were deleted before they were read, so the table lacks them`
   return { code: 'TABLE_GAP', message, hint: "keep a writer running, or raise the topic's retention" }
-}
-
-function unpartitionedWarning(topic: string, rowCount: number): Warning {
-  return {
-    code: 'ROWS_NOT_PARTITIONED',
-    message: `table ${topic}: wrote ${pluralize(rowCount, 'row')} to unpartitioned files, because the partition values are too numerous or too large`,
-    hint: 'queries stay correct, but skip fewer files; use bucket(N, COLUMN) or a longer time unit in table.partition.by',
-  }
-}
-
-function unavailableWarning(topic: string, rowCount: number): Warning {
-  return {
-    code: 'VALUES_UNAVAILABLE',
-    message: `table ${topic}: Debezium left out unchanged large values that the table does not have, so they are null in ${pluralize(rowCount, 'row')}`,
-    hint: 'see them with `where _unavailable is not null`; take a new snapshot, and set REPLICA IDENTITY FULL on the source table',
-  }
-}
-
-function replacedWarning(topic: string, location: string): Warning {
-  return {
-    code: 'TABLE_REPLACED',
-    message: `table ${topic}: its files have disappeared from ${location}; a new table gets the records that the log still has`,
-    hint: 'if that was not intended, stop the writers, and replace the new files with the old ones or mount their volume',
-  }
-}
-
-function misspelledWarning(topic: string, field: string, similarField: string): Warning {
-  return {
-    code: 'FIELD_NOT_FOUND',
-    message: `table ${topic}: no record of this commit has the field ${JSON.stringify(field)} of table.fields; did you mean ${JSON.stringify(similarField)}?`,
-    hint: 'if so, correct table.fields; an existing column keeps its type, so another type needs a new table.location',
-  }
 }

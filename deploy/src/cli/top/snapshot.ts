@@ -64,16 +64,8 @@ export function snapshotOf(sample: ClusterSample, previousSample: ClusterSample 
     problems: cluster.causes.length > 0 ? cluster.causes.map(({ title }) => title) : cluster.problems,
     recordsPerSecond: totalRateOf(partitions),
     brokers: cluster.brokers.map(({ brokerId, state, leaderCount, logBytes, diskFreeBytes, diskBytes }) => {
-      const ledPartitions = partitions.filter(({ leaderId }) => leaderId === brokerId)
-      return {
-        brokerId,
-        state,
-        leaderCount,
-        recordsPerSecond: totalRateOf(ledPartitions),
-        logBytes,
-        diskFreeBytes,
-        diskBytes,
-      }
+      const recordsPerSecond = totalRateOf(partitions.filter(({ leaderId }) => leaderId === brokerId))
+      return { brokerId, state, leaderCount, recordsPerSecond, logBytes, diskFreeBytes, diskBytes }
     }),
     topics: topicsOf(partitions, totalRateOf).slice(0, rowsMax),
     groups: sample.groups.map(activityOf).sort(byLag).slice(0, rowsMax),
@@ -99,12 +91,7 @@ function topicsOf(
   partitions: readonly PartitionDescription[],
   totalRateOf: (chosen: readonly PartitionDescription[]) => number | null,
 ): TopicActivity[] {
-  const byTopic = new Map<string, PartitionDescription[]>()
-  for (const partition of partitions) {
-    const list = byTopic.get(partition.topic)
-    if (list === undefined) byTopic.set(partition.topic, [partition])
-    else list.push(partition)
-  }
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
   return Array.from(byTopic, ([topic, list]) => ({
     topic,
     partitionCount: list.length,

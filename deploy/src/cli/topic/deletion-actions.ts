@@ -1,8 +1,8 @@
 /** The subcommands of `stratalog topic` that delete, undelete and purge topics, and list the deleted ones. */
-
-import { type AdminClient, type DeletedTopic, isStratalogError } from '@stratalog/client'
+import type { AdminClient, DeletedTopic } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'
+import { fallbackOnClusterError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -68,12 +68,8 @@ export async function deleteTopic(name: string, options: DeleteOptions): Promise
 
 /** Returns null if the topic is not listed. A failure does not fail the command, because the deletion has succeeded. */
 async function findDeleted(admin: AdminClient, topicId: string): Promise<DeletedTopic | null> {
-  try {
-    return (await admin.listDeletedTopics()).find((topic) => topic.topicId === topicId) ?? null
-  } catch (error) {
-    if (isStratalogError(error)) return null
-    throw error
-  }
+  const deleted = await admin.listDeletedTopics().catch(fallbackOnClusterError([]))
+  return deleted.find((topic) => topic.topicId === topicId) ?? null
 }
 
 export async function undeleteTopic(name: string, options: UndeleteOptions): Promise<void> {
