@@ -150,8 +150,7 @@ async function writeBundle(path: string, admin: AdminClient, contents: BundleCon
     await writeFile(path, gzipSync(tarOf(files, nowMs)), { flag: 'wx', mode: 0o600 })
   } catch (cause) {
     const { code = 'unknown' } = cause as NodeJS.ErrnoException
-    if (code === 'EEXIST')
-      throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'choose another file', EXIT_STATUS.failure)
+    if (code === 'EEXIST') throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'choose another file')
     throw new CommandError(
       'OUTPUT_FAILED',
       `${path} cannot be written (${code})`,

@@ -1,5 +1,4 @@
 /** Tests `stratalog doctor` with synthetic cluster and host descriptions, and with a real broker. */
-
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -155,6 +154,7 @@ test('a broker is checked, and its support archive has no secrets and no records
   )
   const again = await run(['doctor', '--bundle', bundle])
   assert.match(again.stderr, /^error: OUTPUT_EXISTS/)
+  assert.equal(again.status, 4)
   const forPeople = String((await run(['doctor'])).stdout)
   assert.match(forPeople, /^note +security +a secured cluster has tls=required \(not on 1\), authorization=on/m)
   assert.match(forPeople, /^note +cluster +the failure of one broker/m)
