@@ -54,12 +54,7 @@ export class CallMeters {
 
   /** Returns the meter of an operation. Call it once per operation, not per request. */
   of(protocol: string, operation: string): CallMeter {
-    const key = `${protocol} ${operation}`
-    const known = this.#meters.get(key)
-    if (known !== undefined) return known
-    const meter = new CallMeter(protocol, operation)
-    this.#meters.set(key, meter)
-    return meter
+    return this.#meters.getOrInsertComputed(`${protocol} ${operation}`, () => new CallMeter(protocol, operation))
   }
 
   all(): Iterable<CallMeter> {

@@ -3,7 +3,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { CAPACITIES } from './capacities.ts'
+import { CAPACITIES, DEFAULT_EFFECT } from './capacities.ts'
 
 const SOURCE = fileURLToPath(new URL('..', import.meta.url))
 const PAGE = fileURLToPath(new URL('../../../docs/sizing.md', import.meta.url))
@@ -14,7 +14,9 @@ const sources = globSync('**/*.ts', { cwd: SOURCE })
   .map((path) => ({ path, text: readFileSync(join(SOURCE, path), 'utf8') }))
 
 test('docs/sizing.md lists every capacity; UPDATE=1 rewrites the table', () => {
-  const rows = Object.values(CAPACITIES).map(({ subject, limit, effect }) => `| ${subject} | ${limit} | ${effect} |\n`)
+  const rows = Object.values(CAPACITIES).map(
+    ({ subject, limit, effect = DEFAULT_EFFECT }) => `| ${subject} | ${limit} | ${effect} |\n`,
+  )
   const page = readFileSync(PAGE, 'utf8')
   const start = page.indexOf(HEAD) + HEAD.length
   const expected = page.slice(0, start) + page.slice(start).replace(/^(\|.*\n)*/, () => rows.join(''))

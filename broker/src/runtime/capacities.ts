@@ -8,39 +8,15 @@ import { StratalogError } from '@stratalog/proto'
 export interface Capacity {
   readonly subject: string
   readonly limit: string
-  /** What happens at the limit. */
-  readonly effect: string
+  /** What happens at the limit. Default: {@link DEFAULT_EFFECT}. */
+  readonly effect?: string
 }
 
-const RETRY = 'requests fail with `OVERLOADED`, and clients retry'
+export const DEFAULT_EFFECT = 'requests fail with `OVERLOADED`, and clients retry'
 
-export type CapacityName =
-  | 'connections'
-  | 'produce-memory'
-  | 'fetch-memory'
-  | 'uncommitted-bytes'
-  | 'recompression'
-  | 'idempotent-producers'
-  | 'open-transactions'
-  | 'transactional-ids'
-  | 'staged-offsets'
-  | 'coordinator-backlog'
-  | 'group-size'
-  | 'share-sessions'
-  | 'fetch-handles'
-  | 'open-jobs'
-  | 'retrying-jobs'
-  | 'removed-jobs'
-  | 'waiting-requests'
-  | 'deleted-topics'
-  | 'security-entries'
-  | 'schemas'
-  | 'metadata-changes'
-  | 'schema-requests'
-  | 'table-writers'
-  | 'peer-requests'
+export type CapacityName = keyof typeof TABLE
 
-export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
+const TABLE = {
   connections: {
     subject: 'client connections',
     limit: '`limits.connections.max`, `limits.address.connections.max`, and 3/8 of `ulimit -n`',
@@ -59,9 +35,8 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
   'uncommitted-bytes': {
     subject: 'uncommitted bytes of a partition',
     limit: '`limits.partition.uncommitted.bytes`',
-    effect: RETRY,
   },
-  recompression: { subject: 'growth of batches through recompression', limit: '256 MiB in flight', effect: RETRY },
+  recompression: { subject: 'growth of batches through recompression', limit: '256 MiB in flight' },
   'idempotent-producers': {
     subject: 'idempotent producers',
     limit:
@@ -72,7 +47,6 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
   'open-transactions': {
     subject: 'open transactions of a partition',
     limit: '`limits.partition.producers.max`',
-    effect: RETRY,
   },
   'transactional-ids': {
     subject: 'transactional producers',
@@ -83,9 +57,8 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
   'staged-offsets': {
     subject: 'open transactions of a group',
     limit: '10,000, with 8 MiB of offsets and jobs',
-    effect: RETRY,
   },
-  'coordinator-backlog': { subject: 'uncommitted records of a coordinator', limit: '8 MiB', effect: RETRY },
+  'coordinator-backlog': { subject: 'uncommitted records of a coordinator', limit: '8 MiB' },
   'group-size': {
     subject: 'members of a group',
     limit: '`group.max.size`, and 8 MiB of member metadata',
@@ -132,12 +105,14 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
     limit: '`schema.registry.bytes.max`, and 10,000 versions of a subject',
     effect: 'registrations fail with `SCHEMA_REQUEST_REJECTED`',
   },
-  'waiting-requests': { subject: 'callers that wait for the response to a job', limit: '10,000', effect: RETRY },
-  'metadata-changes': { subject: 'pending metadata changes', limit: '1,000', effect: RETRY },
-  'schema-requests': { subject: 'pending work of the schema registry', limit: '256 changes', effect: RETRY },
+  'waiting-requests': { subject: 'callers that wait for the response to a job', limit: '10,000' },
+  'metadata-changes': { subject: 'pending metadata changes', limit: '1,000' },
+  'schema-requests': { subject: 'pending work of the schema registry', limit: '256 changes' },
   'table-writers': { subject: 'table writers', limit: '100', effect: 'further writers get `OVERLOADED`' },
-  'peer-requests': { subject: 'requests in flight to another broker', limit: '1,000', effect: RETRY },
-}
+  'peer-requests': { subject: 'requests in flight to another broker', limit: '1,000' },
+} as const
+
+export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = TABLE
 
 type CapacityListener = (name: CapacityName, detail: string) => void
 const listeners = new Set<CapacityListener>()

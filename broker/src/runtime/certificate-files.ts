@@ -61,7 +61,8 @@ const WARNING_SHARE = 1 / 4
 export class CertificateFiles {
   readonly #options: CertificateFilesOptions
   readonly #changeListeners = new Listeners()
-  readonly #stopPolling: () => void
+  /** Stops polling the files. */
+  readonly close: () => void
   #contents: TlsFileContents
   #current: CheckedCertificate
   /** Why the last reload failed; null if it succeeded. */
@@ -73,7 +74,7 @@ export class CertificateFiles {
     this.#options = options
     this.#contents = contents
     this.#current = current
-    this.#stopPolling = options.clock.every(POLL_INTERVAL_MS, () => {
+    this.close = options.clock.every(POLL_INTERVAL_MS, () => {
       if (!this.#isLoading) void this.reload()
     })
   }
@@ -145,10 +146,6 @@ export class CertificateFiles {
         .map((host) => `its ${name} is not valid for the advertised host ${host}, so clients will reject it`),
     ]
     return [...reported('certificate-outdated', ...outdated), ...reported('certificate-rejected', ...rejected)]
-  }
-
-  close(): void {
-    this.#stopPolling()
   }
 
   async #load(): Promise<void> {

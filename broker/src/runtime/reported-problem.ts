@@ -11,38 +11,17 @@ export interface ProblemRank {
   readonly command?: string
 }
 
-export type ReportedProblemKind =
-  | 'objects-lost'
-  | 'history-diverged'
-  | 'recovery-incomplete'
-  | 'metadata-stale'
-  | 'coordinator-failed'
-  | 'key-index-failed'
-  | 'certificate-rejected'
-  | 'bucket-unreadable'
-  | 'uploads-stopped'
-  | 'replicas-lacking'
-  | 'expiry-delayed'
-  | 'clock-off'
-  | 'store-stalled'
-  | 'resource-shortage'
-  | 'metadata-outdated'
-  | 'foreign-broker'
-  | 'bucket-upkeep-failing'
-  | 'certificate-outdated'
-  | 'replica-kept'
+export type ReportedProblemKind = keyof typeof RANKS
 
-const BUCKET_STATUS = 'stratalog bucket status'
-
-const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
+const RANKS = {
   'objects-lost': {
-    command: BUCKET_STATUS,
+    command: 'stratalog bucket status',
     consequence: 'records-lost',
     title: 'tiered storage has lost objects',
     effect: 'Their records cannot be read unless a replica still has them, or the objects are restored.',
   },
   'history-diverged': {
-    command: BUCKET_STATUS,
+    command: 'stratalog bucket status',
     consequence: 'records-lost',
     title: 'the bucket has records that the log has lost',
     effect:
@@ -68,13 +47,13 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   },
   'certificate-rejected': { consequence: 'unavailable', effect: 'New connections with this certificate fail.' },
   'bucket-unreadable': {
-    command: BUCKET_STATUS,
+    command: 'stratalog bucket status',
     consequence: 'unavailable',
     title: 'tiered storage cannot be read',
     effect: 'Records that are only in the bucket cannot be read. Writes and reads of recent records still work.',
   },
   'uploads-stopped': {
-    command: BUCKET_STATUS,
+    command: 'stratalog bucket status',
     consequence: 'at-risk',
     title: 'tiered storage has stopped uploading',
     effect: "New records and changes exist only on the brokers' disks, which fill up.",
@@ -96,12 +75,12 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   'metadata-outdated': { consequence: 'degraded', effect: 'The broker may miss changes of topics, users and ACLs.' },
   'foreign-broker': { consequence: 'degraded', effect: 'The refused broker serves no replica of this cluster.' },
   'bucket-upkeep-failing': {
-    command: BUCKET_STATUS,
+    command: 'stratalog bucket status',
     consequence: 'degraded',
     effect: 'No record is lost, but the disks or the bucket keep more data than they should.',
   },
   'certificate-outdated': { consequence: 'advisory', effect: 'Connections work until the certificate expires.' },
-}
+} as const
 
 /** For a problem from a release that reports no kinds, or that has kinds which this one does not know. */
 const UNKNOWN_RANK: ProblemRank = { consequence: 'degraded', effect: 'See the broker log for the consequences.' }

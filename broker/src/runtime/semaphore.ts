@@ -69,4 +69,9 @@ export class SerialQueue {
     this.#last = result.catch(() => undefined)
     return result
   }
+
+  /** Resolves when the tasks that were queued so far have ended. */
+  idle(): Promise<unknown> {
+    return this.#last ?? Promise.resolve()
+  }
 }
