@@ -9,7 +9,7 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { constants } from 'node:fs'
+import { constants, existsSync } from 'node:fs'
 import {
   access,
   chmod,
@@ -28,6 +28,7 @@ import {
 import { join } from 'node:path'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { isProcessDirectory } from '@stratalog/proto/segment-files'
+import { SerialQueue } from '../runtime/semaphore.ts'
 import { StartupError } from '../runtime/startup-error.ts'
 import { diskKeyIndexStorage, type KeyIndexStorage } from './key-index-storage.ts'
 import { type PersistentStore, StoreError } from './key-value-store.ts'
@@ -97,8 +98,8 @@ export class DataDirectory {
   /** The store's lock file also locks the directory. */
   readonly store: PersistentStore
   readonly #realPath: string
-  /** Resolves when the latest write of the properties has finished; never rejects. */
-  #lastWrite: Promise<void> = Promise.resolve()
+  /** Orders the writes of the properties and of the fence. */
+  readonly #writes = new SerialQueue()
 
   private constructor(path: string, realPath: string, properties: MetaProperties, store: PersistentStore) {
     this.path = path
@@ -183,29 +184,25 @@ export class DataDirectory {
 
   /** Prevents every later start on this directory. {@link close} waits until that is durable. */
   fence(reason: string): Promise<void> {
-    const written = this.#lastWrite.then(async () => {
+    return this.#writes.run(async () => {
       await writeSynced(join(this.path, FENCED_FILE), `${reason}\n`)
       await syncDirectory(this.path)
     })
-    this.#lastWrite = written.catch(() => undefined)
-    return written
   }
 
   #update(change: Partial<MetaProperties>): Promise<void> {
     const { path } = this
     this.#properties = { ...this.#properties, ...change }
-    const written = this.#lastWrite.then(async () => {
+    return this.#writes.run(async () => {
       const temporary = join(path, `${META_PROPERTIES_FILE}.${process.pid}.tmp`)
       await writeSynced(temporary, renderMetaProperties(this.#properties))
       await rename(temporary, join(path, META_PROPERTIES_FILE))
       await syncDirectory(path)
     })
-    this.#lastWrite = written.catch(() => undefined)
-    return written
   }
 
   async close(): Promise<void> {
-    await this.#lastWrite
+    await this.#writes.idle()
     await rm(join(this.path, PID_FILE), { force: true })
     await this.store.close()
     OPEN_DIRECTORIES.delete(this.#realPath)
@@ -308,10 +305,7 @@ export function syncDirectory(path: string): Promise<void> {
 async function ignoresCase(topicsPath: string): Promise<boolean> {
   // The next start removes a directory with this suffix.
   const [created, other] = ['__CASE', '__case'].map((name) => join(topicsPath, `${name}-0.deleted`)) as [string, string]
-  const hadTopics = await access(topicsPath).then(
-    () => true,
-    () => false,
-  )
+  const hadTopics = existsSync(topicsPath)
   try {
     await mkdir(created, { recursive: true })
     await access(other)

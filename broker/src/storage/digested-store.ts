@@ -5,6 +5,7 @@
  * A write first reads the rows that it replaces, in one call. If the store has silently lost one of them, its checksum
  * stays in the digest, so later writes never hide the loss.
  */
+import { SerialQueue } from '../runtime/semaphore.ts'
 import {
   corruptStoreError,
   type KeyRange,
@@ -27,8 +28,8 @@ export class DigestedStore implements KeyValueStore {
   readonly #store: PersistentStore
   readonly #checkpoint: CheckpointStorage
   #digest: StoreDigest
-  /** Settles when the last write or reopening has ended; never rejects. */
-  #writing: Promise<void> = Promise.resolve()
+  /** Orders writes and reopenings. */
+  readonly #writes = new SerialQueue()
 
   /** @param digest the digest of the rows that `store` has now. */
   constructor(store: PersistentStore, checkpoint: CheckpointStorage, digest: StoreDigest) {
@@ -56,12 +57,12 @@ export class DigestedStore implements KeyValueStore {
   /** Syncs unless all rows are those of groups, so that a power loss cannot invalidate the other rows' digest. */
   batch(operations: readonly StoreOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     const mustSync = sync || operations.some(({ key }) => !key.startsWith(UNSYNCED_PREFIX))
-    return this.#enqueue(() => this.#write(operations, mustSync))
+    return this.#writes.run(() => this.#write(operations, mustSync))
   }
 
   /** Errors: also STORE_VALUE_CORRUPT if the reopened store lacks a synced write. */
   reopen(): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#writes.run(async () => {
       await this.#store.reopen()
       const row = await this.#store.get(DIGEST_KEY)
       const stored = row === null ? EMPTY_DIGEST : decodeDigest(row)
@@ -72,14 +73,8 @@ export class DigestedStore implements KeyValueStore {
   }
 
   async close(): Promise<void> {
-    await this.#writing
+    await this.#writes.idle()
     await this.#store.close()
-  }
-
-  #enqueue(task: () => Promise<void>): Promise<void> {
-    const done = this.#writing.then(task)
-    this.#writing = done.catch(() => undefined)
-    return done
   }
 
   async #write(operations: readonly StoreOperation[], sync: boolean): Promise<void> {

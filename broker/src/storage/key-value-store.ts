@@ -53,6 +53,11 @@ export function keysWithPrefix(prefix: string): KeyRange {
   return { from: prefix, to: `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}` }
 }
 
+/** Returns the operations that delete all rows with a prefix. */
+export function deletionsOf(store: Pick<KeyValueStore, 'iterate'>, prefix: string): Promise<StoreOperation[]> {
+  return Array.fromAsync(store.iterate(keysWithPrefix(prefix)), ([key]) => ({ kind: 'delete', key }) as const)
+}
+
 export type StoreErrorCode = Extract<BrokerFaultCode, `STORE_${string}`>
 
 export class StoreError extends Error {

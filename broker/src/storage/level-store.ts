@@ -12,9 +12,11 @@
  * Values have a checksum of their own, as LevelDB verifies none by default. It also skips corrupt blocks of its log
  * without an error, which only the digest of all rows reveals (store-digest.ts).
  */
+
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Level } from 'level'
+import { SerialQueue } from '../runtime/semaphore.ts'
 import { fileErrorCode } from './file-system.ts'
 import { LOOKUP_IO } from './inline-io.ts'
 import {
@@ -52,8 +54,7 @@ export class LevelStore implements PersistentStore {
   readonly path: string
   /** Null if the store is corrupt, or if reopening failed. */
   #handle: Database | null
-  /** Settles when the last write has ended; never rejects. */
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writes = new SerialQueue()
   /** The error with which writes are rejected until the store is reopened. */
   #failure: StoreError | null = null
   #reopening: Promise<void> | null = null
@@ -116,9 +117,7 @@ export class LevelStore implements PersistentStore {
   }
 
   batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
-    const written = this.#writing.then(() => this.#write(operations, options.sync))
-    this.#writing = written.catch(() => undefined)
-    return written
+    return this.#writes.run(() => this.#write(operations, options.sync))
   }
 
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
@@ -172,7 +171,7 @@ export class LevelStore implements PersistentStore {
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#reopening?.catch(() => undefined)
-    await this.#writing
+    await this.#writes.idle()
     await this.#handle?.close()
   }
 
@@ -195,7 +194,7 @@ export class LevelStore implements PersistentStore {
 
   /** Replaces the handle. If there is not enough disk space for that, the old handle stays open for reading. */
   async #reopen(): Promise<void> {
-    await this.#writing
+    await this.#writes.idle()
     if (this.#isClosed) throw this.#storeError('open', new Error('it is closed'))
     if (this.#handle !== null) {
       await checkSpaceToReopen(this.path).catch((error: unknown) => {

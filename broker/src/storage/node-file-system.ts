@@ -84,7 +84,7 @@ export class NodeFileSystem implements FileSystem {
   makeDirectory(path: string): Promise<void> {
     return inlineIo.run(
       () => void fs.mkdirSync(path, { recursive: true }),
-      () => promisified((done) => fs.mkdir(path, { recursive: true }, done)),
+      () => promisified((done) => fs.mkdir(path, { recursive: true }, (error) => done(error))),
     )
   }
 
@@ -146,8 +146,10 @@ export class NodeFileSystem implements FileSystem {
    * 1,000 new partitions are created in one directory.
    */
   async syncDirectory(path: string): Promise<void> {
-    const syncs = this.#directorySyncs.get(path) ?? new CoalescedTask(() => this.#fsyncDirectory(path))
-    this.#directorySyncs.set(path, syncs)
+    const syncs = this.#directorySyncs.getOrInsertComputed(
+      path,
+      () => new CoalescedTask(() => this.#fsyncDirectory(path)),
+    )
     try {
       await syncs.run()
     } finally {
@@ -185,9 +187,7 @@ export class NodeFileSystem implements FileSystem {
 const FILE_MODE = 0o644
 
 function openInPool(path: string, flags: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.open(path, flags, FILE_MODE, (error, descriptor) => (error ? reject(error) : resolve(descriptor)))
-  })
+  return promisified((done) => fs.open(path, flags, FILE_MODE, done))
 }
 
 function openFlags(options: OpenOptions): number {
@@ -269,10 +269,8 @@ class NodeFileHandle implements FileHandle {
     return promisified((done) => fs.ftruncate(this.#descriptor, length, done))
   }
 
-  size(): Promise<number> {
-    return new Promise((resolve, reject) => {
-      fs.fstat(this.#descriptor, (error, stats) => (error ? reject(error) : resolve(stats.size)))
-    })
+  async size(): Promise<number> {
+    return (await promisified<fs.Stats>((done) => fs.fstat(this.#descriptor, done))).size
   }
 
   close(): Promise<void> {
@@ -331,8 +329,10 @@ async function openDirect(path: string, options: OpenOptions): Promise<FileHandl
   }
 }
 
-function promisified(start: (done: (error: Error | null) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => start((error) => (error ? reject(error) : resolve())))
+function promisified<Result = void>(
+  start: (done: (error: Error | null, result?: Result) => void) => void,
+): Promise<Result> {
+  return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result as Result))))
 }
 
 function firstBytesOf(buffers: readonly Uint8Array[], bytesMax: number): readonly Uint8Array[] {

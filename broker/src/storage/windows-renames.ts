@@ -47,9 +47,7 @@ export class WindowsRenames {
   }
 
   #useOf(path: string): PathUse {
-    const use = this.#uses.get(path) ?? { handles: new Set(), operations: new Set(), renaming: null }
-    this.#uses.set(path, use)
-    return use
+    return this.#uses.getOrInsert(path, { handles: new Set(), operations: new Set(), renaming: null })
   }
 
   #forgetIfUnused(path: string): void {
