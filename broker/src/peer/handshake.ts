@@ -38,11 +38,11 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   if (unauthenticated !== null) return unauthenticated
   if (peer.featureLevelMax < FEATURE_LEVEL_MIN) {
     const text = `broker ${peer.brokerId} runs release ${peer.version}, which ${TOO_OLD} ${local.version}`
-    return unavailable(`${text}: upgrade one release at a time, or restart all brokers with ${local.version}`)
+    return unavailableRejection(`${text}: upgrade one release at a time, or restart all brokers with ${local.version}`)
   }
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
     const localBroker = { brokerId: local.brokerId, release: local.version, versions: PROTOCOL_VERSIONS }
-    return unavailable(
+    return unavailableRejection(
       describeVersionMismatch(localBroker, {
         brokerId: peer.brokerId,
         release: peer.version,
@@ -54,14 +54,14 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   const otherCluster = clusterRejection(peer, local)
   if (otherCluster !== null) return otherCluster
   if (peer.brokerId === local.brokerId) {
-    return unavailable(
+    return unavailableRejection(
       peer.directoryId === local.directoryId
         ? `broker ${local.brokerId} is connected to itself: an address of another broker leads back here`
         : `two brokers have the id ${local.brokerId}: this one with directory ${local.directoryId}, the other with ${peer.directoryId}`,
     )
   }
   if (expected.brokerId !== null && peer.brokerId !== expected.brokerId) {
-    return unavailable(`broker ${peer.brokerId} responds at the address of broker ${expected.brokerId}`)
+    return unavailableRejection(`broker ${peer.brokerId} responds at the address of broker ${expected.brokerId}`)
   }
   return expected.extraCheck(peer)
 }
@@ -73,7 +73,7 @@ export function authenticationRejection(
   certificate: PeerCertificate | null,
 ): Rejection | null {
   const mismatch = identityMismatchOf(peer, local, certificate)
-  return revocationRejection(certificate) ?? (mismatch === null ? null : unavailable(mismatch))
+  return revocationRejection(certificate) ?? (mismatch === null ? null : unavailableRejection(mismatch))
 }
 
 /**
@@ -93,7 +93,7 @@ export function clusterRejection(peer: PeerIdentity, local: PeerIdentity): Rejec
  * @param certificate null without TLS.
  */
 export function revocationRejection(certificate: PeerCertificate | null): Rejection | null {
-  return certificate?.isRevoked() ? unavailable('its certificate is revoked') : null
+  return certificate?.isRevoked() ? unavailableRejection('its certificate is revoked') : null
 }
 
 function foundingRejection(peer: PeerIdentity, local: PeerIdentity): Rejection | null {
@@ -139,7 +139,7 @@ export function rejectionOfDialled(
 ): Rejection | null {
   const rejection = listener.rejectionOf(peer)
   if (rejection !== null || listener.mayReplicate(peer)) return rejection
-  return unavailable(
+  return unavailableRejection(
     `broker ${peer.brokerId} with data directory ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`,
   )
 }
@@ -150,9 +150,9 @@ export function rejectionOfDialled(
  * is therefore replaced by BROKER_NOT_AVAILABLE.
  */
 export function asLocalRejection(rejection: Rejection): Rejection {
-  return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailable(rejection.reason) : rejection
+  return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailableRejection(rejection.reason) : rejection
 }
 
-function unavailable(reason: string): Rejection {
+export function unavailableRejection(reason: string): Rejection {
   return { reason, code: 'BROKER_NOT_AVAILABLE' }
 }

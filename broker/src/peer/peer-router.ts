@@ -12,9 +12,6 @@ import type { ListenerAddresses } from './listener-addresses.ts'
 import type { ForeignPeer, PeerIdentity, PeerListener, Rejection } from './peer-network.ts'
 import type { PeerRequests } from './peer-requests.ts'
 
-/** Handles one kind of request. */
-export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
-
 /** Decides which brokers may connect, and which may participate in Raft groups. */
 export type PeerAdmission = Pick<PeerListener, 'rejectionOf' | 'mayReplicate'>
 

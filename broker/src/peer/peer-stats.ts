@@ -1,13 +1,9 @@
-/** Traffic counters of the broker-to-broker network, totaled over all connections. Metrics and tests read them. */
+/** Traffic counters of the broker-to-broker network, totaled over all connections. Tests read them. */
 export class PeerStats {
-  framesSent = 0
-  /** Sent frames that contain Raft messages. Included in `framesSent`. */
+  /** Sent frames that contain Raft messages. */
   raftFramesSent = 0
-  framesReceived = 0
-  /** Received frames that were ignored because only a newer release knows their type. Included in `framesReceived`. */
+  /** Received frames that were ignored because only a newer release knows their type. */
   framesIgnored = 0
-  bytesSent = 0
-  bytesReceived = 0
   /** This and the following counters count Raft messages only. */
   messagesSent = 0
   messagesReceived = 0

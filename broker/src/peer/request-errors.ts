@@ -37,3 +37,8 @@ export function errorToSend(error: unknown, request: string): StratalogError {
   const text = messageOf(error)
   return new StratalogError('UNKNOWN_SERVER_ERROR', `${request} failed: ${text}`)
 }
+
+export function bodyTooLargeError(subject: string, bytes: number, limitBytes: number): StratalogError {
+  const text = `${subject} is ${bytes} bytes; the limit is ${limitBytes}`
+  return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(limitBytes) } })
+}

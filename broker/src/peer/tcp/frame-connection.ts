@@ -107,9 +107,7 @@ export class FrameConnection {
         pieces.push(smallBuffers.length === 1 ? smallBuffers[0]! : Buffer.concat(smallBuffers))
       smallBuffers = []
     }
-    for (const { head, payload, sizeBytes } of frames) {
-      this.#stats.framesSent++
-      this.#stats.bytesSent += sizeBytes
+    for (const { head, payload } of frames) {
       smallBuffers.push(head)
       for (const chunk of payload) {
         if (chunk.length < CONCATENATED_BYTES_MAX) smallBuffers.push(chunk)
@@ -155,26 +153,20 @@ export class FrameConnection {
   #onRead(count: number): void {
     if (this.#readTarget === null) this.#onData(sharedReadBuffer.subarray(0, count))
     else if (this.#closeReason === null) {
-      this.#countReceived(count)
+      this.#receivedBytes += count
       this.#reader.commitRead(count)
     }
   }
 
-  #countReceived(receivedBytes: number): void {
-    this.#receivedBytes += receivedBytes
-    this.#stats.bytesReceived += receivedBytes
-  }
-
   #onData(chunk: Buffer): void {
     if (this.#closeReason !== null) return
-    this.#countReceived(chunk.length)
+    this.#receivedBytes += chunk.length
     const problem = this.#reader.push(chunk)
     if (problem !== null) this.destroy(problem)
   }
 
   /** Returns whether the connection is still open, so that further frames should be read. */
   #onFrame(header: Buffer, payload: Buffer): boolean {
-    this.#stats.framesReceived++
     const decoded = decodeFrame(header, payload)
     if (decoded.kind === 'unknown' && this.#protocolVersion !== null) {
       this.#stats.framesIgnored++

@@ -2,6 +2,7 @@
  * A connection that a peer opened: it carries the peer's messages, announcements and requests, and this broker's
  * responses.
  */
+
 import type { Socket } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -15,10 +16,11 @@ import {
   type Rejection,
   rejectionOf,
   revocationRejection,
+  unavailableRejection,
 } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
-import { errorToSend } from '../request-errors.ts'
+import { bodyTooLargeError, errorToSend } from '../request-errors.ts'
 import { FrameConnection } from './frame-connection.ts'
 import { PAUSE_ANNOUNCEMENT, PAUSE_BYTES } from './pause-announcement.ts'
 import { helloFrame, type PeerContext } from './peer-context.ts'
@@ -224,7 +226,7 @@ export class IncomingConnection {
       const rejection = this.#currentRejection(peer)
       if (rejection !== null) return this.#reject(rejection, peer)
       if (response.length > limits.bodyBytesMax)
-        throw responseTooLargeError(request, response.length, limits.bodyBytesMax)
+        throw bodyTooLargeError(`the response to ${request}`, response.length, limits.bodyBytesMax)
       this.#connection.send([encodeFrame({ kind: 'answer', id, body: response })])
     } catch (error) {
       this.#connection.sendFrame({ kind: 'error', id, error: this.#logAndConvertError(error, request, peer) })
@@ -271,12 +273,3 @@ export class IncomingConnection {
 /** Close reasons that cause no warning about a missing handshake. */
 export const STOPPING = 'this broker is shutting down'
 const REFUSED = 'it was refused'
-
-function unavailableRejection(reason: string): Rejection {
-  return { reason, code: 'BROKER_NOT_AVAILABLE' }
-}
-
-function responseTooLargeError(request: string, bytes: number, limitBytes: number): StratalogError {
-  const text = `the response to ${request} is ${bytes} bytes; the limit is ${limitBytes}`
-  return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(limitBytes) } })
-}

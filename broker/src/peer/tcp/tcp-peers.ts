@@ -11,6 +11,7 @@
  * All messages sent to one peer in one turn of the event loop are combined into one frame per connection. For example,
  * the heartbeats of a thousand Raft groups share one frame. See docs/peer-protocol.md.
  */
+
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
@@ -19,7 +20,7 @@ import type { Logger } from '../../runtime/logger.ts'
 import { encodeFrame } from '../frame-codec.ts'
 import type { PeerAddress, PeerIdentity, PeerListener, PeerNetwork, PeerResponse, PeerRoute } from '../peer-network.ts'
 import { PeerStats } from '../peer-stats.ts'
-import { timeoutError, unreachableError } from '../request-errors.ts'
+import { bodyTooLargeError, timeoutError, unreachableError } from '../request-errors.ts'
 import { Acceptor } from './acceptor.ts'
 import { STOPPING } from './incoming-connection.ts'
 import { OutgoingConnection } from './outgoing-connection.ts'
@@ -241,9 +242,7 @@ export class TcpPeers implements PeerNetwork {
 
   #checkBodySize(kind: string, body: Buffer): StratalogError | null {
     const { bodyBytesMax } = this.#baseContext.limits
-    if (body.length <= bodyBytesMax) return null
-    const text = `the body of ${kind} is ${body.length} bytes; the limit is ${bodyBytesMax}`
-    return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(bodyBytesMax) } })
+    return body.length <= bodyBytesMax ? null : bodyTooLargeError(`the body of ${kind}`, body.length, bodyBytesMax)
   }
 }
 

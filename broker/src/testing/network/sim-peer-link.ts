@@ -269,7 +269,6 @@ export class SimLink {
   }
 
   #countAndEncode(frame: PeerFrame): PeerFrame {
-    this.#local.stats.framesSent++
     if (frame.kind === 'raft') this.#local.stats.raftFramesSent++
     return roundTripFrame(frame)
   }
@@ -279,7 +278,6 @@ export class SimLink {
       const [{ frame, receiver }] = this.#announcements as [Delivery]
       if (receiver === null || this.#network.isCut(this.#local.brokerId, receiver.brokerId)) return
       this.#announcements.shift()
-      receiver.stats.framesReceived++
       if (frame.kind !== 'announcement') continue
       receiver.listener?.onAnnouncement(frame.announcement, frame.body, this.#local.brokerId)
     }
@@ -294,7 +292,6 @@ export class SimLink {
       return
     }
     if (receiver === null || listener === null || this.#network.isCut(this.#local.brokerId, receiver.brokerId)) return
-    receiver.stats.framesReceived++
     if (frame.kind !== 'raft') return
     if (!listener.mayReplicate(this.#sentIdentity)) {
       receiver.stats.messagesRefused += frame.messages.length
