@@ -116,9 +116,7 @@ export class KeyIndexes {
   }
 
   #indexedTopics(): TopicImage[] {
-    const topics: TopicImage[] = []
-    for (const topic of this.#options.image().topicsByName.values()) if (hasKeyIndex(topic.configs)) topics.push(topic)
-    return topics
+    return [...this.#options.image().topicsByName.values()].filter(({ configs }) => hasKeyIndex(configs))
   }
 
   /** The prefixes of the assigned replicas, whether or not they are open. */

@@ -46,9 +46,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
 
 /** The topic's settings, and defaults for the others. */
 export function logConfigOf(config: PartitionConfig): LogConfig {
-  const logConfig = LOG_CONFIGS.get(config) ?? newLogConfig(config)
-  LOG_CONFIGS.set(config, logConfig)
-  return logConfig
+  return LOG_CONFIGS.getOrInsertComputed(config, newLogConfig)
 }
 
 /** A cache that lets the partitions of a topic share one LogConfig, as they share one PartitionConfig. */

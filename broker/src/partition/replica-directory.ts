@@ -14,6 +14,7 @@
  * may have cast votes and acknowledged entries that the Raft group no longer relies on, so it must not be reopened. Its
  * directory is renamed and kept until the new replica is a voter, or a standby that has caught up.
  */
+
 import { basename, dirname, join, sep } from 'node:path'
 import { mapConcurrently, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import {
@@ -24,7 +25,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { type FileSystem, fileErrorCode, readIfExists } from '../storage/file-system.ts'
+import { type FileSystem, nullIfMissing, readIfExists } from '../storage/file-system.ts'
 import { writeNewFile } from '../storage/new-file.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 
@@ -109,12 +110,7 @@ export async function directoryTopicId(fileSystem: FileSystem, directory: string
 
 /** Names in a directory; none if it is missing. */
 export async function listDirectory(fileSystem: FileSystem, directory: string): Promise<string[]> {
-  try {
-    return await fileSystem.readDirectory(directory)
-  } catch (error) {
-    if (fileErrorCode(error) === 'ENOENT') return []
-    throw error
-  }
+  return (await fileSystem.readDirectory(directory).catch(nullIfMissing)) ?? []
 }
 
 const STALE_SUFFIX = /\.stale-g(\d+)$/

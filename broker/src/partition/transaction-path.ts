@@ -21,11 +21,7 @@ import { proposalError, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
-interface EndedTransaction {
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly isCommit: boolean
-}
+type EndedTransaction = Pick<TransactionEnd, 'producerId' | 'producerEpoch' | 'isCommit'>
 
 const READ_BYTES = 1024 * 1024
 

@@ -49,10 +49,8 @@ export function deletedTopicRow(deleted: DeletedTopic): StoreOperation {
 
 /** Topics whose clean-up was interrupted. */
 export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTopic[]> {
-  const deleted: DeletedTopic[] = []
-  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX)))
-    deleted.push(JSON.parse(value.toString()) as DeletedTopic)
-  return deleted
+  const rows = await Array.fromAsync(store.iterate(keysWithPrefix(PREFIX)))
+  return rows.map(([, value]) => JSON.parse(value.toString()) as DeletedTopic)
 }
 
 /** Deletes the topic's directories, then its Raft state, and finally its rows. Idempotent. */
@@ -105,9 +103,7 @@ function directoriesByPartition(topic: string, names: readonly string[]): Readon
     const directoryName = withoutStaleSuffix(name.replace(DELETED_DIRECTORY_SUFFIX, ''))
     const partition = directoryName.slice(topic.length + 1)
     if (!directoryName.startsWith(`${topic}-`) || !/^\d+$/.test(partition)) continue
-    const known = directories.get(Number(partition))
-    if (known === undefined) directories.set(Number(partition), [name])
-    else known.push(name)
+    directories.getOrInsert(Number(partition), []).push(name)
   }
   return directories
 }

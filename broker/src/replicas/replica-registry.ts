@@ -12,7 +12,6 @@
 import { invariant, mapConcurrently, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
-import type { PartitionContext } from '../partition/partition-types.ts'
 import { isUnwritten, listDirectory, partitionDirectory, staleDirectoryNames } from '../partition/replica-directory.ts'
 import {
   completeSurvey,
@@ -26,11 +25,11 @@ import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { LoopSlices } from '../runtime/loop-slices.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
-import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { CommittedOffsetsFile } from './committed-offsets-file.ts'
 import { cleanUpReplica, cleanUpTopic, type DeletedTopic, setAsideTopic } from './deleted-topics.ts'
 import { replicaOn } from './own-replica.ts'
 import { ReopenSchedule } from './reopen-schedule.ts'
+import type { ReplicaCleanupOptions } from './replica-cleanup.ts'
 import {
   cleanUpContext,
   finishDeletions,
@@ -79,13 +78,9 @@ export interface PartitionProblem {
   readonly error: StratalogError
 }
 
-export interface ReplicaRegistryOptions {
-  /** `<data>/topics`. */
-  readonly topicsDirectory: string
-  readonly store: KeyValueStore
-  readonly context: PartitionContext
+export interface ReplicaRegistryOptions extends ReplicaCleanupOptions {
   /** Default: committed offsets are not recorded. */
-  readonly committedOffsets?: CommittedOffsetsFile
+  readonly committedOffsets?: CommittedOffsetsFile | undefined
 }
 
 interface TopicEntry {

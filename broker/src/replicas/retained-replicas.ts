@@ -11,10 +11,11 @@
  * directories that are set aside, or that still have this topic name. The row stays until the topic's directories are
  * removed, so that a start can finish any sequence of deletions and undeletions that the broker did not complete.
  */
+
 import { join } from 'node:path'
 import { directoryTopicId, partitionDirectory } from '../partition/replica-directory.ts'
 import type { FileSystem } from '../storage/file-system.ts'
-import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
+import { deletionsOf, type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 
 const PREFIX = 'local/retained/'
 const RETAINED_NAME = /^([0-9a-f]{32})-\d+\.retained$/
@@ -40,20 +41,15 @@ export function retainedTopicRow({ topic, topicId }: TopicName): StoreOperation 
 
 /** Returns the names under which topics were retained. */
 export async function loadRetainedNames(store: KeyValueStore): Promise<TopicName[]> {
-  const names: TopicName[] = []
-  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX))) {
-    names.push(JSON.parse(value.toString()) as TopicName)
-  }
-  return names
+  return await Array.fromAsync(
+    store.iterate(keysWithPrefix(PREFIX)),
+    ([, value]) => JSON.parse(value.toString()) as TopicName,
+  )
 }
 
 /** Returns the operations that remove a topic's rows. */
 export async function retainedRowRemovals(store: KeyValueStore, topicId: string): Promise<StoreOperation[]> {
-  const removals: StoreOperation[] = []
-  for await (const [key] of store.iterate(keysWithPrefix(`${PREFIX}${topicId}/`))) {
-    removals.push({ kind: 'delete', key })
-  }
-  return removals
+  return await deletionsOf(store, `${PREFIX}${topicId}/`)
 }
 
 export function retainedDirectory(topicsDirectory: string, { topicId, partition }: ReplicaName): string {

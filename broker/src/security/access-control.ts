@@ -4,6 +4,7 @@
  * The setting `authorization` selects the mode. With `on` the ACLs are enforced. With `off` everything is allowed. With `log`
  * everything is allowed too, but operations that the ACLs would deny are logged.
  */
+
 import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import { hostOf } from '../config/host-port.ts'
@@ -12,17 +13,13 @@ import { differences } from '../metadata/overlay-map.ts'
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import { type AccessRule, AccessRules, type AccessSettings, type Caller, type Decision } from './access-rules.ts'
 import { AddressPattern } from './address-pattern.ts'
+import type { AuditedCaller } from './audit-log.ts'
 import { type AuditLog, identityOf } from './audit-log.ts'
 import type { Revocable } from './call-authorization.ts'
-import { type Principal, principalText } from './principal.ts'
+import { principalText } from './principal.ts'
 
 /** The caller to authorize. A request context satisfies this type. */
-export interface AccessCaller extends Revocable {
-  readonly principal: Principal
-  readonly clientId: string
-  /** The caller's connection. `clientAddress` includes the port. */
-  readonly connection: { readonly clientAddress: string }
-}
+export interface AccessCaller extends AuditedCaller, Revocable {}
 
 /** Permission for an operation on a resource. */
 export interface RequiredPermission {

@@ -62,9 +62,9 @@ class RulesOfType {
   add(rule: AccessRule): void {
     const { pattern, name } = rule
     if (pattern === 'literal' && name === WILDCARD_NAME) this.wildcardRules.push(rule)
-    else if (pattern === 'literal') push(this.byName, name, rule)
+    else if (pattern === 'literal') this.byName.getOrInsert(name, []).push(rule)
     else {
-      push(this.byPrefix, name, rule)
+      this.byPrefix.getOrInsert(name, []).push(rule)
       this.prefixLengths.add(name.length)
     }
   }
@@ -102,9 +102,7 @@ export class AccessRules {
   }
 
   add(rule: AccessRule): void {
-    const rulesOfType = this.#byType.get(rule.resourceType) ?? new RulesOfType()
-    this.#byType.set(rule.resourceType, rulesOfType)
-    rulesOfType.add(rule)
+    this.#byType.getOrInsertComputed(rule.resourceType, () => new RulesOfType()).add(rule)
   }
 
   /** @param rule an object that was added. */
@@ -160,10 +158,4 @@ function appliesTo(rule: AccessRule, { principal, address }: Caller, operation: 
     rule.operation === operation ||
     (rule.permission === 'allow' && IMPLIED[rule.operation] === operation)
   return matchesOperation && rule.address.matches(address)
-}
-
-function push(map: Map<string, AccessRule[]>, key: string, rule: AccessRule): void {
-  const list = map.get(key)
-  if (list === undefined) map.set(key, [rule])
-  else list.push(rule)
 }

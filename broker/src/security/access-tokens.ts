@@ -25,7 +25,8 @@ const NO_KEYS_REJECTION: TokenResult = { refusal: "the broker cannot read the to
 
 export class AccessTokens {
   readonly #options: AccessTokensOptions
-  readonly #stopRefreshing: () => void
+  /** Stops refreshing the keys. */
+  readonly close: () => void
   /** Null until the first read has succeeded. */
   #keys: TokenKeySet | null = null
   #document = ''
@@ -34,7 +35,7 @@ export class AccessTokens {
 
   constructor(options: AccessTokensOptions) {
     this.#options = options
-    this.#stopRefreshing = options.clock.every(options.refreshMs, () => void this.#readKeys())
+    this.close = options.clock.every(options.refreshMs, () => void this.#readKeys())
     void this.#readKeys()
   }
 
@@ -50,10 +51,6 @@ export class AccessTokens {
     const isReadDue = this.#options.clock.monotonicMs() - this.#lastReadStartMs >= RELOAD_INTERVAL_MS_MIN
     await (isReadDue ? this.#readKeys() : this.#reading)
     return this.#keys === keys ? result : await this.#verify(token)
-  }
-
-  close(): void {
-    this.#stopRefreshing()
   }
 
   async #verify(token: string): Promise<TokenResult> {

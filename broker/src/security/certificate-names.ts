@@ -5,6 +5,7 @@
  * The subject is parsed from the DER bytes, because in text form a comma within a component is indistinguishable from a
  * separator.
  */
+import { isUtf8 } from 'node:buffer'
 import { type NameRule, parseNameRules } from '../config/name-rules.ts'
 import { readElements } from '../runtime/der.ts'
 import type { Principal } from './principal.ts'
@@ -68,14 +69,10 @@ function attributeText({ content }: { readonly content: Buffer }): string {
   if (type === undefined || value === undefined) throw new RangeError('a part of the subject has no value')
   const id = objectIdText(type.content)
   const keyword = KEYWORDS.get(id)
-  const text = keyword !== undefined && TEXT_TAGS.includes(value.tag) ? utf8(value.content) : null
+  // Invalid UTF-8 is not decoded, because lossy decoding could make two names equal.
+  const text =
+    keyword !== undefined && TEXT_TAGS.includes(value.tag) && isUtf8(value.content) ? value.content.toString() : null
   return `${keyword ?? id}=${text === null ? `#${value.bytes.toString('hex')}` : escaped(text)}`
-}
-
-/** Returns null for invalid UTF-8, because lossy decoding could make two names equal. */
-function utf8(bytes: Buffer): string | null {
-  const text = bytes.toString('utf8')
-  return Buffer.from(text).equals(bytes) ? text : null
 }
 
 function escaped(text: string): string {

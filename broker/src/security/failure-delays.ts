@@ -34,12 +34,8 @@ export class FailureDelays {
     const extraDelayMs = Math.min(EXTRA_DELAY_MS_MAX, Math.max(0, debtMs - TOLERATED_DEBT_MS))
     this.#debtDrainedAtMs.delete(address)
     this.#debtDrainedAtMs.set(address, nowMs + Math.min(debtMs, TOLERATED_DEBT_MS + EXTRA_DELAY_MS_MAX))
-    if (this.#debtDrainedAtMs.size > ADDRESSES_MAX) this.#evictOldest()
+    if (this.#debtDrainedAtMs.size > ADDRESSES_MAX)
+      this.#debtDrainedAtMs.delete(this.#debtDrainedAtMs.keys().next().value!)
     return this.#baseDelayMs + extraDelayMs
-  }
-
-  #evictOldest(): void {
-    const [oldest] = this.#debtDrainedAtMs.keys()
-    if (oldest !== undefined) this.#debtDrainedAtMs.delete(oldest)
   }
 }

@@ -3,27 +3,17 @@ import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import type { Quota, QuotaEntity } from '../metadata/security-image.ts'
 
-export type QuotaKey =
-  | 'producer_byte_rate'
-  | 'consumer_byte_rate'
-  | 'controller_mutation_rate'
-  | 'connection_creation_rate'
-  | 'request_percentage'
+export type QuotaKey = keyof typeof RULES_BY_KEY
 
-interface KeyRule {
-  /** The entity type that the quota applies to. */
-  readonly entity: 'client' | 'address'
-  readonly mustBeInteger: boolean
-}
-
-const RULES_BY_KEY: Readonly<Record<QuotaKey, KeyRule>> = {
+/** `entity` is the entity type that the quota applies to. */
+const RULES_BY_KEY = {
   producer_byte_rate: { entity: 'client', mustBeInteger: true },
   consumer_byte_rate: { entity: 'client', mustBeInteger: true },
   controller_mutation_rate: { entity: 'client', mustBeInteger: false },
   connection_creation_rate: { entity: 'address', mustBeInteger: true },
   // Stored without effect, because brokers do not measure request time, and tools set all of a user's quotas at once.
   request_percentage: { entity: 'client', mustBeInteger: false },
-}
+} as const
 const VALUE_MAX = Number.MAX_SAFE_INTEGER
 
 /** Returns INVALID_REQUEST if the quota cannot be set, otherwise null. Removing a quota needs no check. */

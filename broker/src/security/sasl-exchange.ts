@@ -1,8 +1,9 @@
 /** The message exchange of one SASL authentication, for any mechanism. */
+
 import { randomBytes } from 'node:crypto'
 import type { Credential, ScramMechanism } from '../metadata/security-image.ts'
 import { type AccessTokens, readTokenMessage } from './access-tokens.ts'
-import { AuthenticationError, ScramServer, WRONG_PASSWORD_MESSAGE } from './scram.ts'
+import { AUTHORIZATION_ID_MISMATCH, AuthenticationError, ScramServer, WRONG_PASSWORD_MESSAGE } from './scram.ts'
 import type { UserPasswords } from './user-passwords.ts'
 
 export type Mechanism = ScramMechanism | 'OAUTHBEARER' | 'PLAIN'
@@ -30,8 +31,6 @@ export interface SaslExchange {
 
 const EMPTY: Buffer = Buffer.alloc(0)
 const NONCE_BYTES = 24
-const AUTHORIZATION_ID_MISMATCH =
-  'Authentication failed: Client requested an authorization id that is different from username'
 
 /** @param tokens null if token authentication is not configured. */
 export function beginSaslExchange(

@@ -28,6 +28,9 @@ export const ITERATIONS_MIN = 4096
 export const ITERATIONS_MAX = 16384
 export const WRONG_PASSWORD_MESSAGE = 'Authentication failed: Invalid username or password'
 
+export const AUTHORIZATION_ID_MISMATCH =
+  'Authentication failed: Client requested an authorization id that is different from username'
+
 /** Checks a plaintext password against a verifier, for PLAIN and for HTTP and gRPC headers. */
 export async function verifyPassword(
   mechanism: ScramMechanism,
@@ -80,9 +83,7 @@ export class ScramServer {
     }
     const user = unescapeName(name.slice(2))
     if (authorizationId !== '' && authorizationId !== user) {
-      throw new AuthenticationError(
-        'Authentication failed: Client requested an authorization id that is different from username',
-      )
+      throw new AuthenticationError(AUTHORIZATION_ID_MISMATCH)
     }
     const verifier = verifierOfUser(user)
     const nonce = clientNonce.slice(2) + serverNonce

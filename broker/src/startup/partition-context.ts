@@ -44,10 +44,8 @@ const RAFT_TICK_MS = 100
 
 /** The components and callbacks that the broker core contributes to the context. */
 export interface PartitionContextParts
-  extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'> {
-  readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
-  readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
-  readonly validateSchemas: NonNullable<PartitionContext['validateSchemas']>
+  extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'>,
+    Required<Pick<PartitionContext, 'transactionalReplicas' | 'repairPeers' | 'validateSchemas'>> {
   readonly image: () => MetadataImage
   readonly isHeld: (topic: string) => boolean
   readonly matchOutline: MatchOutline

@@ -101,10 +101,7 @@ export function diskPressureOf({ space, level }: Pick<ClusterDiskSpace, 'space' 
 
 /** Returns the health problem of a broker that has tiered replicas but no bucket. */
 export function missingBucketProblems(partitions: Iterable<Partition>): ReportedProblem[] {
-  let count = 0
-  for (const { history } of partitions) {
-    if (history?.needsBucket) count++
-  }
+  const count = [...partitions].filter(({ history }) => history?.needsBucket).length
   if (count === 0) return []
   return reported(
     'uploads-stopped',

@@ -46,9 +46,7 @@ export function definitionOf(image: MetadataImage, topic: TopicImage): TopicDefi
 
 /** Returns the permanently deleted topics whose directories are not emptied yet. Errors: the key-value store's. */
 export async function listDeletedHistories(store: TieringHost['store']): Promise<DeletedHistory[]> {
-  const histories: DeletedHistory[] = []
-  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX))) histories.push(JSON.parse(value.toString()))
-  return histories
+  return await Array.fromAsync(store.iterate(keysWithPrefix(PREFIX)), ([, value]) => JSON.parse(value.toString()))
 }
 
 /** Returns the rows for the topics that these records delete permanently. */

@@ -7,6 +7,7 @@
  * that is itself listed stops.
  * A cluster without sites has no fence.
  */
+
 import {
   clusterDirectory,
   type GetOptions,
@@ -16,7 +17,7 @@ import {
   type PutOptions,
   type RequestOptions,
 } from '@stratalog/bucket'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fallbackOn, StratalogError } from '@stratalog/proto'
 import { isRemovedDirectory } from '../metadata/metadata-image.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import type { TieringHost } from './tiering-types.ts'
@@ -117,12 +118,8 @@ export class FencedBucket implements ObjectStore {
   }
 
   async #readFence(options: RequestOptions): Promise<string[]> {
-    try {
-      return (await this.#bucket.get(this.#key, options)).toString().match(/.+/g) ?? []
-    } catch (error) {
-      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return []
-      throw error
-    }
+    const fence = await this.#bucket.get(this.#key, options).catch(fallbackOn('OBJECT_NOT_FOUND', ''))
+    return fence.toString().match(/.+/g) ?? []
   }
 
   #writeFence(options: RequestOptions): Promise<void> {

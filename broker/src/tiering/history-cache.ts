@@ -30,6 +30,8 @@ export interface HistoryCacheOptions {
   readonly onLoaded: (url: string, error: unknown) => void
 }
 
+type IndexNode = Manifest | { readonly entries: readonly Entry[] }
+
 /** The approximate heap sizes of a parsed entry, and of each of its blocks. */
 const HEAP_BYTES = { entry: 448, block: 100 }
 /** The share of the index memory for the results of lookups. */
@@ -39,7 +41,7 @@ const LOCATED_SHARE = 1 / 4
 export class HistoryCache {
   readonly #options: HistoryCacheOptions
   /** Manifests and pages. */
-  readonly #index: LoadCache<Manifest | { readonly entries: readonly Entry[] }>
+  readonly #index: LoadCache<IndexNode>
   /** The objects that lookups have found, by manifest and offset. */
   readonly #located: LoadCache<ObjectEntry | null>
   readonly #blocks: LoadCache<Buffer>
@@ -150,10 +152,7 @@ export class HistoryCache {
     }
   }
 
-  #indexRequest(
-    store: ObjectStore,
-    parent: Pointer | PageEntry,
-  ): [CacheItem, Loader<Manifest | { readonly entries: readonly Entry[] }>] {
+  #indexRequest(store: ObjectStore, parent: Pointer | PageEntry): [CacheItem, Loader<IndexNode>] {
     const { signal, limits } = this.#options
     const { pageEntryCount } = limits
     if ('level' in parent) {

@@ -146,10 +146,7 @@ export class LoadCache<Value> {
   }
 
   #enqueue(items: readonly CacheItem[], loader: Loader<Value>, isAhead: boolean): PendingLoad {
-    let finish: () => void = () => undefined
-    const done = new Promise<void>((resolve) => {
-      finish = resolve
-    })
+    const { promise: done, resolve: finish } = Promise.withResolvers<void>()
     const load: Load<Value> = { isDone: false, done, items, loader, isAhead, finish }
     for (const { key } of items) this.#loads.set(key, load)
     this.#queue.push(load)

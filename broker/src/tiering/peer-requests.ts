@@ -13,11 +13,19 @@ export interface PartitionPointer extends TopicIdPartition {
   readonly pointer: Pointer
 }
 
+const partition = v.object({ topicId: v.string(), partition: wholeNumber(0) })
+const lostObject = v.object({
+  key: v.string(),
+  startOffset: wholeNumber(0),
+  endOffset: wholeNumber(0),
+  sha256: v.string(),
+})
+
 /** Sends a leader's pointers to a follower. The response has, for each, whether the follower has stored it. */
 export const BUCKET_POINTERS: PeerRequestType<readonly PartitionPointer[], readonly boolean[]> = {
   kind: 'bucket-pointers',
   timeoutMs: 5000,
-  request: jsonBody(list(v.object({ topicId: v.string(), partition: wholeNumber(0), pointer: pointerSchema }))),
+  request: jsonBody(list(partition.extend({ pointer: pointerSchema }))),
   response: jsonBody(list(v.boolean())),
 }
 
@@ -38,7 +46,7 @@ export const BUCKET_PROBE: PeerRequestType<{ readonly probeId: string; readonly 
 export const BUCKET_ORIGIN: PeerRequestType<TopicIdPartition, PartitionOrigin | null> = {
   kind: 'bucket-origin',
   timeoutMs: 60_000,
-  request: jsonBody(v.object({ topicId: v.string(), partition: wholeNumber(0) })),
+  request: jsonBody(partition),
   response: jsonBody(partitionOriginSchema),
 }
 
@@ -46,12 +54,6 @@ export const BUCKET_ORIGIN: PeerRequestType<TopicIdPartition, PartitionOrigin | 
 export const BUCKET_REPAIR: PeerRequestType<TopicIdPartition & { readonly object: LostObject }, boolean> = {
   kind: 'bucket-repair',
   timeoutMs: 60_000,
-  request: jsonBody(
-    v.object({
-      topicId: v.string(),
-      partition: wholeNumber(0),
-      object: v.object({ key: v.string(), startOffset: wholeNumber(0), endOffset: wholeNumber(0), sha256: v.string() }),
-    }),
-  ),
+  request: jsonBody(partition.extend({ object: lostObject })),
   response: jsonBody(v.boolean()),
 }

@@ -54,9 +54,8 @@ export class PointerExchange {
         const followerId = brokerOfNode(node)
         if (delivery.accepted === pointer || clock.monotonicMs() < delivery.notBeforeMs) continue
         if (followerId === brokerId || this.#busyBrokerIds.has(followerId) || !isUp(followerId)) continue
-        const due = dueByBroker.get(followerId) ?? []
+        const due = dueByBroker.getOrInsert(followerId, [])
         if (due.length < POINTERS_PER_REQUEST_MAX) due.push({ replica, pointer, delivery })
-        dueByBroker.set(followerId, due)
       }
       this.#markIfShared(replica)
     }
