@@ -6,27 +6,18 @@
  * therefore written only once the cluster's level allows it. An operator raises the level when every broker supports
  * it; it is never lowered.
  *
- * To add a feature, name it in {@link Feature}, give it the unreleased level in {@link FEATURES}, and check
- * {@link allows} wherever its data is written. Reading requires no check. The feature and its checks are deleted when
- * {@link FEATURE_LEVEL_MIN} reaches its level.
+ * To add a feature, give it the unreleased level in {@link FEATURES}, and check {@link allows} wherever its data is
+ * written. Reading requires no check. The feature and its checks are deleted when {@link FEATURE_LEVEL_MIN} reaches its
+ * level.
  */
 
 /** The release that introduced each level; index 0 is level 1. */
 export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0']
 
-export type Feature =
-  | 'journaled-rolls'
-  | 'parked-jobs'
-  | 'moved-keys'
-  | 'resumed-restores'
-  | 'fair-queues'
-  | 'surplus-jobs'
-  | 'carried-jobs'
-  | 'released-job-ids'
-  | 'original-job-ids'
+export type Feature = keyof typeof FEATURES
 
 /** The level that each feature needs. */
-const FEATURES: Readonly<Record<Feature, number>> = {
+const FEATURES = {
   'journaled-rolls': 6,
   'parked-jobs': 6,
   'moved-keys': 6,
@@ -36,7 +27,7 @@ const FEATURES: Readonly<Record<Feature, number>> = {
   'carried-jobs': 6,
   'released-job-ids': 6,
   'original-job-ids': 6,
-}
+} as const
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length

@@ -1,7 +1,10 @@
 /** Per-group settings. Their names, types and syntax are Kafka's, and values are stored in Kafka's normalized form. */
-import { nearestName, StratalogError } from '@stratalog/proto'
-import type { DescribedSetting, SettingOrigin, SettingType } from './described-setting.ts'
-import { INT32_MAX, INT64_MAX, parseBoolean, parseList, parseLong, trimValue } from './kafka-values.ts'
+
+import { nearestName } from '@stratalog/proto'
+import type { DescribedSetting, SettingOrigin } from './described-setting.ts'
+import { INT32_MAX, INT64_MAX, parseList, trimValue } from './kafka-values.ts'
+import type { ValueType } from './value-type.ts'
+import { BOOLEAN, int32, int64, invalidConfig } from './value-type.ts'
 
 /** Where a group starts in a topic: at its start, at its end, or with the records of the last `lastMs` milliseconds. */
 export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
@@ -37,13 +40,7 @@ export interface SessionLimits {
   readonly sessionTimeoutMaxMs: number
 }
 
-interface Syntax {
-  readonly type: SettingType
-  /** Describes the valid values in error messages. */
-  readonly expected: string
-  /** @returns the value to store, or null if `text` is invalid. */
-  readonly parse: (text: string) => string | null
-}
+type Syntax = Pick<ValueType, 'kafkaType' | 'allowed' | 'normalize'>
 
 interface GroupSetting extends Syntax {
   /** Null for Kafka's internal settings, which are reported to clients only if the group sets them. */
@@ -61,30 +58,17 @@ const RENEW_ENABLE_KEY = 'share.renew.acknowledge.enable'
 const HOUR_MS = 3_600_000
 
 function integer(min: number, max: number | bigint = INT32_MAX): Syntax {
-  return {
-    type: max > INT32_MAX ? 'long' : 'int',
-    expected: `${min} to ${max}`,
-    parse: (text) => {
-      const value = parseLong(text)
-      return value !== null && value >= min && value <= max ? String(value) : null
-    },
-  }
+  return { ...(max > INT32_MAX ? int64(min) : int32(min, max)), allowed: `${min} to ${max}` }
 }
 
-function string(expected: string, isValid: (text: string) => boolean): Syntax {
-  return { type: 'string', expected, parse: (text) => (isValid(trimValue(text)) ? trimValue(text) : null) }
-}
-
-const BOOLEAN: Syntax = {
-  type: 'boolean',
-  expected: 'true or false',
-  parse: (text) => parseBoolean(text)?.toString() ?? null,
+function string(allowed: string, isValid: (text: string) => boolean): Syntax {
+  return { kafkaType: 'string', allowed, normalize: (text) => (isValid(trimValue(text)) ? trimValue(text) : null) }
 }
 
 const DISTINCT_LIST: Syntax = {
-  type: 'list',
-  expected: 'a list without empty or duplicate items',
-  parse: (text) => {
+  kafkaType: 'list',
+  allowed: 'a list without empty or duplicate items',
+  normalize: (text) => {
     const items = parseList(text)
     return items.includes('') || new Set(items).size < items.length ? null : items.join(',')
   },
@@ -205,9 +189,9 @@ export function checkGroupSetting(name: string, text: string): string {
     const hint = nearest === null ? 'see docs/kafka-settings.md' : `did you mean ${nearest}?`
     throw invalidConfig(name, `groups have no setting ${JSON.stringify(name.slice(0, 100))} of their own: ${hint}`)
   }
-  const value = setting.parse(text)
+  const value = setting.normalize(text)
   if (value !== null) return value
-  throw invalidConfig(name, `${name} is ${JSON.stringify(text.slice(0, 100))}; it must be ${setting.expected}`)
+  throw invalidConfig(name, `${name} is ${JSON.stringify(text.slice(0, 100))}; it must be ${setting.allowed}`)
 }
 
 /** Checks the session timeouts and heartbeat intervals that a change sets or affects. Errors: INVALID_CONFIG. */
@@ -248,7 +232,7 @@ export function describeGroupSettings(
         groupValue === undefined ? defaults : [{ name, value: groupValue, source: 'group' }, ...defaults]
       if (origins[0] === undefined) return []
       const { value, source } = origins[0]
-      const { type, documentation } = setting
+      const { kafkaType: type, documentation } = setting
       return [{ name, value, source, isReadOnly: false, type, documentation, origins }]
     })
 }
@@ -265,10 +249,6 @@ function defaultsOf(
 
 function numberOrNull(text: string | undefined): number | null {
   return text === undefined ? null : Number(text)
-}
-
-function invalidConfig(key: string, text: string): StratalogError {
-  return new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
 }
 
 /** Parses `share.auto.offset.reset`. Returns null for invalid text and for negative durations. */

@@ -2,9 +2,11 @@
  * The rules that relate a topic's tiered storage configs to each other and to its retention. They are Kafka's, except
  * that compacted topics can be tiered.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionConfig } from './partition-config.ts'
 import { isCompacted } from './partition-config.ts'
+import { invalidConfig } from './value-type.ts'
 
 export const REMOTE_STORAGE_ENABLE = 'remote.storage.enable'
 export const COPY_DISABLE = 'remote.log.copy.disable'
@@ -28,14 +30,14 @@ export function checkRemoteStorageChange(
   if (keepsHistory && isCompacted(before) !== isCompacted(after)) {
     const message =
       'compaction cannot be turned on or off for a tiered topic; disable remote storage first, which deletes the records that are only in the bucket'
-    return invalid('cleanup.policy', message)
+    return invalidConfig('cleanup.policy', message)
   }
   if (after.remoteStorage === 'false') {
     if (before?.remoteStorage !== 'true' || after.remoteDeleteOnDisable === 'true') return null
     const message =
       'disabling remote storage deletes the records that are only in the bucket, so it requires remote.log.delete.on.disable=true; ' +
       'to keep them readable and only stop uploads, set remote.log.copy.disable=true instead'
-    return invalid(REMOTE_STORAGE_ENABLE, message)
+    return invalidConfig(REMOTE_STORAGE_ENABLE, message)
   }
   return (
     checkLocalRetention('ms', after.localRetentionMs, after.retentionMs, after) ??
@@ -52,17 +54,16 @@ function checkLocalRetention(
   const key = `local.retention.${unit}`
   if (local === SAME_AS_TOTAL || local === total) return null
   if (isCompacted(config)) {
-    return invalid(key, `${key} is ${local}; a compacted topic keeps its whole log on disk, so it must be -2`)
+    return invalidConfig(key, `${key} is ${local}; a compacted topic keeps its whole log on disk, so it must be -2`)
   }
   if (total !== -1 && (local === -1 || local > total)) {
-    return invalid(key, `${key} is ${local}; it must not exceed retention.${unit}, which is ${total}`)
+    return invalidConfig(key, `${key} is ${local}; it must not exceed retention.${unit}, which is ${total}`)
   }
   if (config.remoteCopyDisabled === 'false') return null
-  return invalid(key, `${key} is ${local}; with remote.log.copy.disable=true it must be -2 or equal retention.${unit}`)
-}
-
-function invalid(key: string, message: string): StratalogError {
-  return new StratalogError('INVALID_CONFIG', message, { metadata: { key } })
+  return invalidConfig(
+    key,
+    `${key} is ${local}; with remote.log.copy.disable=true it must be -2 or equal retention.${unit}`,
+  )
 }
 
 /**

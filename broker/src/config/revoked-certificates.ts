@@ -92,12 +92,7 @@ export class RevocationList {
 
   constructor(text: string) {
     this.entries = entriesOf(applyRevocationText('', text)).flatMap((entry) => parseRevocation(entry) ?? [])
-    const candidates = new Map<string, Revocation[]>()
-    for (const entry of this.entries) {
-      const key = lookupKeyOf(entry)
-      candidates.set(key, [...(candidates.get(key) ?? []), entry])
-    }
-    this.#candidates = candidates
+    this.#candidates = Map.groupBy(this.entries, lookupKeyOf)
   }
 
   revokes({ serial, keyHash, commonName, notBeforeS, issuer }: CertificateIdentity): boolean {

@@ -1,15 +1,13 @@
 /** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
 
 import { nearestName, StratalogError } from '@stratalog/proto'
-
 import { fromStoredSettingName, toStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { DERIVED_SETTINGS, kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
-
 import type { Setting } from './setting.ts'
 import { topicDefaultType } from './topic-config.ts'
-import { BOOLEAN, int64, type ValueType } from './value-type.ts'
+import { BOOLEAN, int64, invalidConfig, type ValueType } from './value-type.ts'
 
 /**
  * Settings by broker id, with `all` for cluster-wide ones, and then by {@link storedSettingName}. Values are text that
@@ -103,8 +101,4 @@ function unknownNameHint(name: string, table: ReadonlyMap<string, unknown>): str
   const nearest = nearestName(name, [...table.keys()])
   if (nearest !== null) return `; did you mean ${nearest}?`
   return isKafkaSecuritySetting(name) ? ': listeners, TLS and authentication are configured when a broker starts' : ''
-}
-
-function invalidConfig(key: string, message: string, metadata: Record<string, string> = {}): StratalogError {
-  return new StratalogError('INVALID_CONFIG', message, { metadata: { key, ...metadata } })
 }

@@ -1,4 +1,5 @@
 /** Validates, describes and resolves topic configs. Values are stored as text in the normal form of their type. */
+
 import { nearestName, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
@@ -7,6 +8,7 @@ import { hasKeyIndex } from './partition-config.ts'
 import { SAME_AS_TOTAL } from './remote-storage-rules.ts'
 import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
 import type { ValueType } from './value-type.ts'
+import { invalidConfig } from './value-type.ts'
 
 export type { TopicConfig, TopicConfigKey }
 
@@ -76,7 +78,7 @@ export function checkCompactionLags(textOf: (key: string) => string | undefined)
   const [min = null, max = null] = ['min', 'max'].map((bound) => parseLong(textOf(`${bound}.compaction.lag.ms`) ?? ''))
   if (min === null || max === null || min <= max) return null
   const text = `max.compaction.lag.ms is ${max}; it must be at least min.compaction.lag.ms, which is ${min}`
-  return invalidConfig('max.compaction.lag.ms', text, {})
+  return invalidConfig('max.compaction.lag.ms', text)
 }
 
 /** Normalizes the values. Invalid entries are left unchanged for the controller to reject. */
@@ -189,9 +191,5 @@ function unknownKey(key: string): StratalogError {
   const suggestion = nearestName(key, [...BY_KEY.keys()])
   const known = EFFECTIVE_TOPIC_KEYS.map((entry) => entry.key).join(', ')
   const advice = suggestion === null ? `known keys are ${known}` : `did you mean ${suggestion}?`
-  return invalidConfig(key, `there is no topic configuration ${JSON.stringify(key)}; ${advice}`, {})
-}
-
-function invalidConfig(key: string, message: string, metadata: Record<string, string>): StratalogError {
-  return new StratalogError('INVALID_CONFIG', message, { metadata: { key, ...metadata } })
+  return invalidConfig(key, `there is no topic configuration ${JSON.stringify(key)}; ${advice}`)
 }

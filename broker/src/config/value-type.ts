@@ -1,4 +1,5 @@
 /** The types of setting values: which text is valid, and the normal form in which it is stored. */
+import { StratalogError } from '@stratalog/proto'
 import type { SettingType } from './described-setting.ts'
 import {
   formatDouble,
@@ -98,3 +99,8 @@ export const ANY_TEXT: ValueType = {
 }
 
 export const ANY_LIST: ValueType = listOf(`a list of up to ${VALUE_CHARS_MAX} characters`, (items) => items)
+
+/** The error for a setting whose name or value is invalid. */
+export function invalidConfig(key: string, message: string, metadata: Record<string, string> = {}): StratalogError {
+  return new StratalogError('INVALID_CONFIG', message, { metadata: { key, ...metadata } })
+}
