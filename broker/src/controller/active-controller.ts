@@ -25,17 +25,10 @@ import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
 import { lacksStorage, RejectedBrokers } from './lost-storage.ts'
-import type { ControllerResponse } from './peer-requests.ts'
+import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 
-export interface PendingCommand {
-  readonly commandId: string
+export interface PendingCommand extends Omit<ControllerRequest, 'command' | 'mayForward'> {
   readonly command: Command
-  /** Whether to only validate the command and return its result, without applying it. */
-  readonly validateOnly: boolean
-  /** Response timeout in ms, above 0. */
-  readonly timeoutMs: number
-  /** The requesting user, for the change history. */
-  readonly user?: string | undefined
 }
 
 export interface ActiveControllerOptions {

@@ -156,11 +156,7 @@ export class CommandSender {
       .whenApplied(metadataOffset)
       .then(() => (topic === null ? undefined : metadataLog.whenTopicApplied(topic)))
       .then(resolve, reject)
-    try {
-      await promise
-    } finally {
-      cancel()
-    }
+    await promise.finally(cancel)
   }
 
   /** Waits for `backoffMs`, or until the leadership of the metadata log changes. */

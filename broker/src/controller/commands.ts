@@ -8,8 +8,17 @@
 
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerProfile } from '../config/shared-settings.ts'
+import type { SettingsChange } from '../config/stored-settings.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-import type { CommandResult, GracePeriod, MetadataRecord, PartitionRecovery } from '../metadata/metadata-records.ts'
+import type {
+  BrokerRun,
+  CommandResult,
+  GracePeriod,
+  MetadataRecord,
+  PartitionName,
+  PartitionRecovery,
+  RecordOf,
+} from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
@@ -31,16 +40,8 @@ export const MOVE_COUNT_MAX = 1000
 /** Brokers of each new partition, the preferred leader first. */
 export type Assignments = readonly (readonly number[])[]
 
-export interface CreateTopicCommand {
-  readonly name: string
-  readonly partitionCount: number
-  /** Null if nobody has chosen one. */
-  readonly replicationFactor: number | null
+export interface CreateTopicCommand extends Omit<CommandOf<'create-topic'>, 'type' | 'configs'> {
   readonly configs: ReadonlyMap<string, string>
-  /** Explicit replica placement. If omitted, the controller places the replicas. */
-  readonly assignments?: Assignments | undefined
-  /** Set for a fork. */
-  readonly origin?: TopicOrigin | undefined
 }
 
 /** Sets some configs of a topic and resets others to their defaults. */
@@ -51,21 +52,9 @@ export interface AlterTopicConfigCommand {
 }
 
 /** The registration that a broker sends at startup. */
-export interface BrokerRegistration {
-  readonly brokerId: number
+export interface BrokerRegistration extends Omit<BrokerRun, 'run' | 'formerRuns' | 'storageLost'> {
   /** Null while the broker belongs to no cluster. */
   readonly clusterId: string | null
-  /** The address advertised to clients. */
-  readonly host: string
-  readonly port: number
-  readonly rack: string
-  /** The setting `broker.site`; absent for none. */
-  readonly site?: string | undefined
-  /** The address advertised to brokers. */
-  readonly peerHost: string
-  readonly peerPort: number
-  /** Identifies the broker's data directory. A wiped directory has a new id. */
-  readonly directoryId: string
   /**
    * Ids of the recent runs (process starts) on this directory, with the current run last. The list is never empty, and
    * is the same in every retry of the registration.
@@ -97,19 +86,16 @@ export interface RecoveryStep extends Pick<PartitionRecovery, 'sourceGeneration'
 }
 
 export type Command =
-  | {
-      /** Bootstraps a new cluster by writing its first records. */
-      readonly type: 'found-cluster'
-      readonly clusterId: string
-      readonly controllers: readonly ReplicaId[]
-      readonly featureLevel: number
-    }
+  /** Bootstraps a new cluster by writing its first records. */
+  | ({ readonly type: 'found-cluster' } & Omit<RecordOf<'cluster-founded'>, 'type'>)
   | {
       readonly type: 'create-topic'
       readonly name: string
       readonly partitionCount: number
+      /** Null if nobody has chosen one. */
       readonly replicationFactor: number | null
       readonly configs: Readonly<Record<string, string>>
+      /** Explicit replica placement. If omitted, the controller places the replicas. */
       readonly assignments?: Assignments | undefined
       /** Set for a fork. */
       readonly origin?: TopicOrigin | undefined
@@ -134,12 +120,7 @@ export type Command =
   /** Allows a broker to remove the files of its replicas of a retained topic. */
   | { readonly type: 'reclaim-retained-replicas'; readonly topicId: string; readonly brokerId: number }
   | { readonly type: 'change-replication-factor'; readonly name: string; readonly replicationFactor: number }
-  | {
-      readonly type: 'alter-topic-config'
-      readonly name: string
-      readonly set: Readonly<Record<string, string>>
-      readonly unset: readonly string[]
-    }
+  | ({ readonly type: 'alter-topic-config'; readonly name: string } & SettingsChange)
   | {
       readonly type: 'add-partitions'
       readonly name: string
@@ -182,13 +163,8 @@ export type Command =
       readonly brokerIds: readonly number[]
     }
   | { readonly type: 'cancel-move'; readonly topic: string; readonly partition: number }
-  | {
-      readonly type: 'approve-promotion'
-      readonly topicId: string
-      readonly partition: number
-      /** The target whose new replicas have caught up. */
-      readonly target: readonly ReplicaId[]
-    }
+  /** `target` is the target whose new replicas have caught up. */
+  | ({ readonly type: 'approve-promotion'; readonly target: readonly ReplicaId[] } & PartitionName)
   | {
       readonly type: 'complete-reassignment'
       readonly topicId: string
@@ -198,24 +174,14 @@ export type Command =
       /** The end of the metadata that the leader has acted on. */
       readonly metadataOffset?: number | undefined
     }
-  | {
-      /** Replaces a replica that lost its data with an empty replica, which has the next generation number. */
-      readonly type: 'renew-replica'
-      readonly topicId: string
-      readonly partition: number
-      readonly lost: ReplicaId
-    }
+  /** Replaces a replica that lost its data with an empty replica, which has the next generation number. */
+  | ({ readonly type: 'renew-replica'; readonly lost: ReplicaId } & PartitionName)
   /** Changes users, ACLs and quotas. Records that would change nothing are skipped. */
   | { readonly type: 'change-security'; readonly records: readonly SecurityRecord[] }
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
   /** Sets dynamic settings of one broker or of all brokers, and resets those in `unset` to their startup values. */
-  | {
-      readonly type: 'change-broker-settings'
-      readonly broker: number | 'all'
-      readonly set: Readonly<Record<string, string>>
-      readonly unset: readonly string[]
-    }
+  | ({ readonly type: 'change-broker-settings'; readonly broker: number | 'all' } & SettingsChange)
   | { readonly type: 'switch-site'; readonly site: string }
   | {
       /** Takes the next steps towards the desired state. */

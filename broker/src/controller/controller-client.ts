@@ -11,7 +11,6 @@ import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataLog } from '../metadata/metadata-log.ts'
-import type { GracePeriod } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
@@ -19,6 +18,7 @@ import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { LogRead } from '../replication/replicated-log.ts'
+import { orThrow } from '../runtime/result-or-error.ts'
 import { ActiveController, type ActiveControllerOptions } from './active-controller.ts'
 import { CommandSender, type CommandSenderOptions } from './command-sender.ts'
 import type { CommandOf } from './commands.ts'
@@ -142,13 +142,9 @@ export class ControllerClient {
   /**
    * Bootstraps the cluster by writing its first records. Call it only on the leader of the metadata log, while
    * `image.clusterId` is null. Idempotent. Errors: INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, NOT_CONTROLLER.
+   * @param founding its `featureLevel` must be one that all controllers support.
    */
-  async foundCluster(founding: {
-    readonly clusterId: string
-    readonly controllers: readonly ReplicaId[]
-    /** A feature level that all controllers support. */
-    readonly featureLevel: number
-  }): Promise<void> {
+  async foundCluster(founding: Omit<CommandOf<'found-cluster'>, 'type'>): Promise<void> {
     await this.#execute({ type: 'found-cluster', ...founding })
   }
 
@@ -227,7 +223,7 @@ export class ControllerClient {
    * Errors: as {@link deleteTopic}.
    */
   async retainTopic(
-    deletion: { readonly name: string; readonly topicId?: string | undefined } & GracePeriod,
+    deletion: Omit<CommandOf<'retain-topic'>, 'type'>,
     validateOnly = false,
     commandId = '',
   ): Promise<{ readonly topicId: string; readonly expiresAtMs: number }> {
@@ -271,12 +267,8 @@ export class ControllerClient {
     validateOnly = false,
     commandId = '',
   ): Promise<TopicImage> {
-    const response = await this.#execute(
-      { type: 'change-replication-factor', name, replicationFactor },
-      validateOnly,
-      commandId,
-    )
-    return this.#topicFromResponse(response, name)
+    const command = { type: 'change-replication-factor', name, replicationFactor } as const
+    return this.#topicFromResponse(await this.#execute(command, validateOnly, commandId), name)
   }
 
   /** Changes a topic's configuration. Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST. */
@@ -553,8 +545,6 @@ export class ControllerClient {
 
   /** Returns the current state of the response's topic or, with `validateOnly`, the state that it would have. */
   #topicFromResponse({ result, topic }: ControllerResponse, name: string): TopicImage {
-    const found = topic ?? this.image.topicsById.get(String(result['topicId'])) ?? findTopic(this.image, name)
-    if (found instanceof StratalogError) throw found
-    return found
+    return orThrow(topic ?? this.image.topicsById.get(String(result['topicId'])) ?? findTopic(this.image, name))
   }
 }

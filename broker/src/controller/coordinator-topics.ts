@@ -17,43 +17,24 @@ import { internalReplicaCount } from './intent.ts'
 import { newPartitions } from './new-partitions.ts'
 import { checkPartitionCount } from './topic-decisions.ts'
 
-interface CoordinatorTopic {
-  readonly name: string
-  readonly partitionCount: number
-  readonly configs: Readonly<Record<string, string>>
-}
+type EnsureCommand = CommandOf<'ensure-offsets-topic' | 'ensure-transactions-topic' | 'ensure-schemas-topic'>
 
-export function decideEnsureOffsetsTopic(
-  image: MetadataImage,
-  { partitionCount }: CommandOf<'ensure-offsets-topic'>,
-  context: DecisionContext,
-): Decision {
-  return ensureTopic(image, { name: OFFSETS_TOPIC, partitionCount, configs: OFFSETS_TOPIC_CONFIGS }, context)
-}
-
-export function decideEnsureTransactionsTopic(
-  image: MetadataImage,
-  _: CommandOf<'ensure-transactions-topic'>,
-  context: DecisionContext,
-): Decision {
-  const partitionCount = TRANSACTIONS_PARTITION_COUNT
-  return ensureTopic(image, { name: TRANSACTIONS_TOPIC, partitionCount, configs: TRANSACTIONS_TOPIC_CONFIGS }, context)
-}
-
-export function decideEnsureSchemasTopic(
-  image: MetadataImage,
-  _: CommandOf<'ensure-schemas-topic'>,
-  context: DecisionContext,
-): Decision {
-  return ensureTopic(image, { name: SCHEMAS_TOPIC, partitionCount: 1, configs: SCHEMAS_TOPIC_CONFIGS }, context)
+function specOf(
+  command: EnsureCommand,
+): [name: string, partitionCount: number, configs: Readonly<Record<string, string>>] {
+  switch (command.type) {
+    case 'ensure-offsets-topic':
+      return [OFFSETS_TOPIC, command.partitionCount, OFFSETS_TOPIC_CONFIGS]
+    case 'ensure-transactions-topic':
+      return [TRANSACTIONS_TOPIC, TRANSACTIONS_PARTITION_COUNT, TRANSACTIONS_TOPIC_CONFIGS]
+    case 'ensure-schemas-topic':
+      return [SCHEMAS_TOPIC, 1, SCHEMAS_TOPIC_CONFIGS]
+  }
 }
 
 /** Creates the topic unless it exists. Result: topicId. */
-function ensureTopic(
-  image: MetadataImage,
-  { name, partitionCount, configs }: CoordinatorTopic,
-  context: DecisionContext,
-): Decision {
+export function decideEnsureTopic(image: MetadataImage, command: EnsureCommand, context: DecisionContext): Decision {
+  const [name, partitionCount, configs] = specOf(command)
   const existing = image.topicsByName.get(name)
   if (existing !== undefined) return accepted([], { topicId: existing.topicId })
   const spec = { name, from: 0, to: partitionCount, replicationFactor: internalReplicaCount(image), isDefault: true }

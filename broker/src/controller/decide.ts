@@ -18,11 +18,7 @@ import {
   decideRegisterBroker,
 } from './broker-decisions.ts'
 import { accepted, type Command, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import {
-  decideEnsureOffsetsTopic,
-  decideEnsureSchemasTopic,
-  decideEnsureTransactionsTopic,
-} from './coordinator-topics.ts'
+import { decideEnsureTopic } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { migrationRecords } from './level-migration.ts'
 import {
@@ -86,9 +82,9 @@ type Decide<Type extends Command['type']> = (
 const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'found-cluster': decideFoundCluster,
   'create-topic': decideCreateTopic,
-  'ensure-offsets-topic': decideEnsureOffsetsTopic,
-  'ensure-transactions-topic': decideEnsureTransactionsTopic,
-  'ensure-schemas-topic': decideEnsureSchemasTopic,
+  'ensure-offsets-topic': decideEnsureTopic,
+  'ensure-transactions-topic': decideEnsureTopic,
+  'ensure-schemas-topic': decideEnsureTopic,
   'delete-topic': decideDeleteTopic,
   'retain-topic': decideRetainTopic,
   'undelete-topic': decideUndeleteTopic,

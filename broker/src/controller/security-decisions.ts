@@ -29,10 +29,10 @@ export function decideChangeSecurity(
   const draft = new SecurityDraft(image.security)
   const { base, changes } = layersOf(image.security.acls)
   const recentIds = idsByKey(changes)
-  const hasEquivalent = (key: string): boolean => {
-    if (!BASE_IDS.has(base)) BASE_IDS.set(base, idsByKey(base))
-    return [recentIds, BASE_IDS.get(base)!].some((ids) => draft.image.acls.has(ids.get(key) ?? ''))
-  }
+  const hasEquivalent = (key: string): boolean =>
+    [recentIds, BASE_IDS.getOrInsertComputed(base, () => idsByKey(base))].some((ids) =>
+      draft.image.acls.has(ids.get(key) ?? ''),
+    )
   const records: SecurityRecord[] = []
   const addRecord = (record: SecurityRecord): void => {
     records.push(record)
@@ -79,11 +79,7 @@ function wouldChange({ credentials, acls, quotas }: SecurityImage, record: Secur
 
 function idsByKey(acls: ReadonlyMap<string, Acl | undefined>): Map<string, string> {
   const ids = new Map<string, string>()
-  for (const acl of acls.values()) {
-    if (acl === undefined) continue
-    if (!KEYS.has(acl)) KEYS.set(acl, aclKey(acl))
-    ids.set(KEYS.get(acl)!, acl.id)
-  }
+  for (const acl of acls.values()) if (acl !== undefined) ids.set(KEYS.getOrInsertComputed(acl, aclKey), acl.id)
   return ids
 }
 

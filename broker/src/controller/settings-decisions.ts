@@ -9,6 +9,7 @@ import { CONTROLLER_COUNT } from '../config/shared-settings.ts'
 import { STANDBY_REPLICAS } from '../config/site-settings.ts'
 import { checkedChange, type SettingsChange } from '../config/stored-settings.ts'
 import { checkCompactionLags, TOPIC_DEFAULTS_PREFIX } from '../config/topic-config.ts'
+import { invalidConfig } from '../config/value-type.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
 import { settingsRecords } from './profile-decisions.ts'
@@ -30,9 +31,7 @@ export function decideChangeBrokerSettings(
   if (checked instanceof StratalogError) return checked
   const key = [STANDBY_REPLICAS, CONTROLLER_COUNT].find((name) => Object.hasOwn(checked.set, name))
   if (broker !== 'all' && key !== undefined)
-    return new StratalogError('INVALID_CONFIG', `${key} can only be set for all brokers together`, {
-      metadata: { key },
-    })
+    return invalidConfig(key, `${key} can only be set for all brokers together`)
   const currentSettings = image.brokerSettings.get(broker)
   const change = withRevocationsApplied(checked, broker, currentSettings?.get(REVOKED_CERTIFICATES) ?? '')
   if (change instanceof StratalogError) return change
@@ -64,9 +63,7 @@ function withRevocationsApplied(
   const { [REVOKED_CERTIFICATES]: text, ...others } = change.set
   if (text === undefined) return change
   const invalid = (problem: string): StratalogError =>
-    new StratalogError('INVALID_CONFIG', `${REVOKED_CERTIFICATES} ${problem}`, {
-      metadata: { key: REVOKED_CERTIFICATES },
-    })
+    invalidConfig(REVOKED_CERTIFICATES, `${REVOKED_CERTIFICATES} ${problem}`)
   if (broker !== 'all') return invalid('can only be set for all brokers together')
   const list = applyRevocationText(currentList, text)
   if (list.length > REVOKED_CHARS_MAX) {

@@ -9,13 +9,12 @@
  */
 
 import { invariant } from '@stratalog/proto'
-import type { StoredSettings } from '../config/stored-settings.ts'
+import type { SettingsChange } from '../config/stored-settings.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
-import { applyBalanceRecord, type BalanceImage, isBalanceRecord } from './balance-image.ts'
+import { applyBalanceRecord, type BalanceRecord, isBalanceRecord } from './balance-image.ts'
 import {
   type BrokerImage,
   EMPTY_IMAGE,
-  type ExecutedCommand,
   hasRetainedReplicas,
   type MetadataImage,
   type PartitionImage,
@@ -26,7 +25,7 @@ import {
   replicaOnBroker,
   type TopicImage,
 } from './metadata-image.ts'
-import type { ClusterIntent, MetadataRecord, PartitionRecord, RecordOf, Sites } from './metadata-records.ts'
+import type { MetadataRecord, PartitionName, PartitionRecord, RecordOf } from './metadata-records.ts'
 import { METADATA_TOPIC_ID } from './metadata-topic.ts'
 import { withoutOutdatedApprovals, withPromotionApproved } from './promotions.ts'
 import {
@@ -37,7 +36,7 @@ import {
   withRecovery,
   withRecoveryCompleted,
 } from './recovery-state.ts'
-import { isSecurityRecord, SecurityDraft } from './security-image.ts'
+import { isSecurityRecord, SecurityDraft, type SecurityRecord } from './security-image.ts'
 import { withStandbys } from './sites.ts'
 
 /**
@@ -50,302 +49,143 @@ export function replay(
   records: readonly MetadataRecord[],
   metadataOffset: number = image.metadataOffset + records.length,
 ): MetadataImage {
-  const draft = draftOf(image)
+  const draft: Draft = { ...image, ...copiesOf(image) }
   for (const record of records) applyRecord(draft, record)
   return { ...draft, security: draft.security.image, metadataOffset }
 }
 
 /** A mutable copy of an image. Its maps are copies, but their values are shared and must never be modified. */
-interface Draft {
-  clusterId: string | null
-  featureLevel: number
-  controllers: readonly ReplicaId[]
-  topicsByName: Map<string, TopicImage>
-  topicsById: Map<string, TopicImage>
-  retainedTopics: Map<string, RetainedTopic>
-  brokers: Map<number, BrokerImage>
-  removedBrokers: Map<number, RemovedBroker>
-  /** Replaced by a new map on each change. */
-  brokerSettings: StoredSettings
-  security: SecurityDraft
-  balance: BalanceImage
-  sites: Sites
-  intent: ClusterIntent
-  nextProducerId: number
-  commands: Map<string, ExecutedCommand>
-  commandCount: number
-}
+type Draft = Mutable<Omit<MetadataImage, keyof Copies>> & Copies
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
+type Copies = ReturnType<typeof copiesOf>
 
-function draftOf(image: MetadataImage): Draft {
+/** Copies the parts of an image that records change in place. All others are replaced by each change. */
+function copiesOf(image: MetadataImage) {
   return {
-    clusterId: image.clusterId,
-    featureLevel: image.featureLevel,
-    controllers: image.controllers,
     topicsByName: new Map(image.topicsByName),
     topicsById: new Map(image.topicsById),
     retainedTopics: new Map(image.retainedTopics),
     brokers: new Map(image.brokers),
     removedBrokers: new Map(image.removedBrokers),
-    brokerSettings: image.brokerSettings,
     security: new SecurityDraft(image.security),
-    balance: image.balance,
-    sites: image.sites,
-    intent: image.intent,
-    nextProducerId: image.nextProducerId,
     commands: new Map(image.commands),
-    commandCount: image.commandCount,
   }
 }
 
 function applyRecord(draft: Draft, record: MetadataRecord): void {
-  if (isSecurityRecord(record)) {
-    draft.security.apply(record)
-    return
-  }
-  if (isBalanceRecord(record)) {
-    draft.balance = applyBalanceRecord(draft.balance, record)
-    return
-  }
-  switch (record.type) {
-    case 'cluster-founded':
-      initializeCluster(draft, record)
-      return
-    case 'feature-level-raised':
-    case 'sites-changed':
-    case 'cluster-intent-changed':
-    case 'controllers-changed':
-      applyClusterRecord(draft, record)
-      return
-    case 'topic-created':
-    case 'topic-deleted':
-    case 'topic-config-changed':
-    case 'partitions-added':
-    case 'intent-changed':
-      applyTopicRecord(draft, record)
-      return
-    case 'topic-retained':
-    case 'retained-replicas-reclaimed':
-    case 'topic-undeleted':
-      applyRetentionRecord(draft, record)
-      return
-    case 'producer-ids-allocated':
-      invariant(record.nextProducerId >= draft.nextProducerId, 'the next producer id must not decrease')
-      draft.nextProducerId = record.nextProducerId
-      return
-    case 'broker-registered':
-    case 'broker-host-named':
-    case 'broker-configured':
-    case 'broker-drained':
-    case 'broker-decommissioned':
-    case 'broker-removed':
-      applyBrokerRecord(draft, record)
-      return
-    case 'partition-reassigned':
-    case 'standbys-changed':
-    case 'promotion-approved':
-    case 'reassignment-completed':
-    case 'reassignment-cancelled':
-    case 'replica-renewed':
-      applyReplicaRecord(draft, record)
-      return
-    case 'broker-fenced':
-    case 'partition-recovered':
-    case 'recovery-completed':
-    case 'replica-count-accepted':
-      applyRecoveryRecord(draft, record)
-      return
-    case 'broker-settings-changed':
-      changeSettings(draft, record)
-      return
-    case 'command-executed':
-      recordCommand(draft, record)
-      return
-  }
+  if (isSecurityRecord(record)) draft.security.apply(record)
+  else if (isBalanceRecord(record)) draft.balance = applyBalanceRecord(draft.balance, record)
+  else APPLIERS[record.type](draft, record as never)
 }
 
-type ClusterRecord = RecordOf<
-  'feature-level-raised' | 'sites-changed' | 'cluster-intent-changed' | 'controllers-changed'
->
+type RecordType = Exclude<MetadataRecord, SecurityRecord | BalanceRecord>['type']
 
-function applyClusterRecord(draft: Draft, record: ClusterRecord): void {
-  switch (record.type) {
-    case 'feature-level-raised':
-      invariant(record.featureLevel > draft.featureLevel, 'the feature level must increase')
-      draft.featureLevel = record.featureLevel
-      return
-    case 'sites-changed':
-      draft.sites = record.sites
-      return
-    case 'cluster-intent-changed':
-      draft.intent = record.intent
-      return
-    case 'controllers-changed':
-      draft.controllers = record.controllers
-      return
-  }
-}
+const APPLIERS: { readonly [Type in RecordType]: (draft: Draft, record: RecordOf<Type>) => void } = {
+  'cluster-founded': initializeCluster,
+  'feature-level-raised': (draft, { featureLevel }) => {
+    invariant(featureLevel > draft.featureLevel, 'the feature level must increase')
+    draft.featureLevel = featureLevel
+  },
+  'sites-changed': (draft, { sites }) => {
+    draft.sites = sites
+  },
+  'cluster-intent-changed': (draft, { intent }) => {
+    draft.intent = intent
+  },
+  'controllers-changed': (draft, { controllers }) => {
+    draft.controllers = controllers
+  },
+  'producer-ids-allocated': (draft, { nextProducerId }) => {
+    invariant(nextProducerId >= draft.nextProducerId, 'the next producer id must not decrease')
+    draft.nextProducerId = nextProducerId
+  },
+  'command-executed': recordCommand,
 
-type BrokerRecord = RecordOf<
-  | 'broker-registered'
-  | 'broker-host-named'
-  | 'broker-configured'
-  | 'broker-drained'
-  | 'broker-decommissioned'
-  | 'broker-removed'
->
-
-function applyBrokerRecord(draft: Draft, record: BrokerRecord): void {
-  switch (record.type) {
-    case 'broker-registered':
-      register(draft, record)
-      return
-    case 'broker-host-named':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), hostName: record.hostName })
-      return
-    case 'broker-configured':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), profile: record.profile })
-      return
-    case 'broker-drained':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDrained: record.drained })
-      return
-    case 'broker-decommissioned':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDecommissioning: record.decommissioning })
-      return
-    case 'broker-removed':
-      removeBroker(draft, record.brokerId)
-      return
-  }
-}
-
-type ReplicaRecord = RecordOf<
-  | 'partition-reassigned'
-  | 'standbys-changed'
-  | 'promotion-approved'
-  | 'reassignment-completed'
-  | 'reassignment-cancelled'
-  | 'replica-renewed'
->
-
-function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
-  switch (record.type) {
-    case 'partition-reassigned':
-      changePartition(draft, record, (partition) => withMoveStarted(draft, partition, record.target))
-      return
-    case 'standbys-changed':
-      changePartition(draft, record, (partition) => withStandbysChanged(partition, record.standbys))
-      return
-    case 'promotion-approved':
-      changePartition(draft, record, withPromotionApproved)
-      return
-    case 'reassignment-completed':
-      changePartition(draft, record, (partition) => {
-        const moved = withMoveCompleted(partition)
-        return record.isInterim ? moved : withoutMetReplicaCount(moved)
-      })
-      return
-    case 'reassignment-cancelled':
-      changePartition(draft, record, withMoveCancelled)
-      return
-    case 'replica-renewed':
-      if (record.topicId === METADATA_TOPIC_ID) renewMetadataReplica(draft, record)
-      else changePartition(draft, record, (partition) => withReplicaRenewed(draft, partition, record))
-      return
-  }
-}
-
-type TopicRecord = RecordOf<
-  'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added' | 'intent-changed'
->
-
-function applyTopicRecord(draft: Draft, record: TopicRecord): void {
-  switch (record.type) {
-    case 'topic-created': {
-      invariant(!draft.topicsByName.has(record.name), () => `topic ${record.name} is created twice`)
-      invariant(!draft.topicsById.has(record.topicId), () => `topic id ${record.topicId} is used twice`)
-      checkPartitionNumbers(record.partitions, 0)
-      const configs = new Map(Object.entries(record.configs))
-      const { name, topicId, partitions, origin } = record
-      putTopic(draft, { name, topicId, partitions, configs, ...(origin && { origin }) })
-      return
-    }
-    case 'topic-deleted':
-      if (!draft.retainedTopics.delete(record.topicId)) removeTopic(draft, topicOf(draft, record.topicId))
-      return
-    case 'topic-config-changed': {
-      const topic = topicOf(draft, record.topicId)
-      const configs = new Map(topic.configs)
-      for (const [key, value] of Object.entries(record.set)) configs.set(key, value)
-      for (const key of record.unset) configs.delete(key)
-      putTopic(draft, { ...topic, configs })
-      return
-    }
-    case 'intent-changed': {
-      const topic = topicOf(draft, record.topicId)
-      const ids = new Set(record.partitionIds)
-      const partitions = topic.partitions.map((each) =>
-        ids.has(each.partition) ? withIntent(each, record.intent) : each,
-      )
-      putTopic(draft, { ...topic, partitions })
-      return
-    }
-    case 'partitions-added': {
-      const topic = topicOf(draft, record.topicId)
-      checkPartitionNumbers(record.partitions, topic.partitions.length)
-      putTopic(draft, { ...topic, partitions: [...topic.partitions, ...record.partitions] })
-    }
-  }
-}
-
-type RetentionRecord = RecordOf<'topic-retained' | 'retained-replicas-reclaimed' | 'topic-undeleted'>
-
-function applyRetentionRecord(draft: Draft, record: RetentionRecord): void {
-  const { topicId } = record
-  if (record.type === 'topic-retained') {
-    const { deletedAtMs, expiresAtMs } = record
+  'topic-created': (draft, { name, topicId, partitions, configs, origin }) => {
+    invariant(!draft.topicsByName.has(name), () => `topic ${name} is created twice`)
+    invariant(!draft.topicsById.has(topicId), () => `topic id ${topicId} is used twice`)
+    checkPartitionNumbers(partitions, 0)
+    putTopic(draft, { name, topicId, partitions, configs: new Map(Object.entries(configs)), ...(origin && { origin }) })
+  },
+  'topic-deleted': (draft, { topicId }) => {
+    if (!draft.retainedTopics.delete(topicId)) removeTopic(draft, topicOf(draft, topicId))
+  },
+  'topic-config-changed': (draft, record) => {
+    const topic = topicOf(draft, record.topicId)
+    putTopic(draft, { ...topic, configs: withChange(topic.configs, record) })
+  },
+  'intent-changed': (draft, { topicId, partitionIds, intent }) => {
+    const topic = topicOf(draft, topicId)
+    const ids = new Set(partitionIds)
+    const partitions = topic.partitions.map((each) => (ids.has(each.partition) ? withIntent(each, intent) : each))
+    putTopic(draft, { ...topic, partitions })
+  },
+  'partitions-added': (draft, { topicId, partitions }) => {
+    const topic = topicOf(draft, topicId)
+    checkPartitionNumbers(partitions, topic.partitions.length)
+    putTopic(draft, { ...topic, partitions: [...topic.partitions, ...partitions] })
+  },
+  'topic-retained': (draft, { topicId, deletedAtMs, expiresAtMs }) => {
     const topic = topicOf(draft, topicId)
     removeTopic(draft, topic)
     draft.retainedTopics.set(topicId, { topic, deletedAtMs, expiresAtMs, lostBrokerIds: [] })
-    return
-  }
-  const retained = draft.retainedTopics.get(topicId)
-  invariant(retained !== undefined, () => `a record names topic id ${topicId}, which is not retained`)
-  if (record.type === 'retained-replicas-reclaimed') {
-    markReplicasLost(draft, retained, record.brokerId)
-    return
-  }
-  const { name, partitions } = record
-  invariant(!draft.topicsByName.has(name), () => `topic ${name} is undeleted although its name is in use`)
-  checkPartitionNumbers(partitions, 0)
-  draft.retainedTopics.delete(topicId)
-  const { originalName = retained.topic.name, ...topic } = retained.topic
-  putTopic(draft, { ...topic, name, partitions, ...(name === originalName ? {} : { originalName }) })
+  },
+  'retained-replicas-reclaimed': (draft, { topicId, brokerId }) =>
+    markReplicasLost(draft, retainedTopicOf(draft, topicId), brokerId),
+  'topic-undeleted': (draft, { topicId, name, partitions }) => {
+    const retained = retainedTopicOf(draft, topicId)
+    invariant(!draft.topicsByName.has(name), () => `topic ${name} is undeleted although its name is in use`)
+    checkPartitionNumbers(partitions, 0)
+    draft.retainedTopics.delete(topicId)
+    const { originalName = retained.topic.name, ...topic } = retained.topic
+    putTopic(draft, { ...topic, name, partitions, ...(name === originalName ? {} : { originalName }) })
+  },
+
+  'broker-registered': register,
+  'broker-host-named': (draft, { brokerId, hostName }) => changeBroker(draft, brokerId, { hostName }),
+  'broker-configured': (draft, { brokerId, profile }) => changeBroker(draft, brokerId, { profile }),
+  'broker-drained': (draft, { brokerId, drained }) => changeBroker(draft, brokerId, { isDrained: drained }),
+  'broker-decommissioned': (draft, { brokerId, decommissioning }) =>
+    changeBroker(draft, brokerId, { isDecommissioning: decommissioning }),
+  'broker-removed': (draft, { brokerId }) => removeBroker(draft, brokerId),
+  'broker-settings-changed': (draft, record) =>
+    putSettings(draft, record.broker, withChange(draft.brokerSettings.get(record.broker) ?? [], record)),
+
+  'partition-reassigned': (draft, record) =>
+    changePartition(draft, record, (partition) => withMoveStarted(draft, partition, record.target)),
+  'standbys-changed': (draft, record) =>
+    changePartition(draft, record, (partition) => withStandbysChanged(partition, record.standbys)),
+  'promotion-approved': (draft, record) => changePartition(draft, record, withPromotionApproved),
+  'reassignment-completed': (draft, record) =>
+    changePartition(draft, record, (partition) => {
+      const moved = withMoveCompleted(partition)
+      return record.isInterim ? moved : withoutMetReplicaCount(moved)
+    }),
+  'reassignment-cancelled': (draft, record) => changePartition(draft, record, withMoveCancelled),
+  'replica-renewed': (draft, record) => {
+    if (record.topicId === METADATA_TOPIC_ID) renewMetadataReplica(draft, record)
+    else changePartition(draft, record, (partition) => withReplicaRenewed(draft, partition, record))
+  },
+
+  'broker-fenced': (draft, { brokerId, controllerCount }) => {
+    changeBroker(draft, brokerId, { isDecommissioning: true })
+    banDirectory(draft, brokerId, { controllerCount })
+    changePartitions(draft, draft.topicsById.values(), (partition) => withBrokerLost(partition, brokerId))
+  },
+  'partition-recovered': (draft, record) =>
+    changePartition(draft, record, (partition) => withRecovery(partition, record.recovery)),
+  'recovery-completed': (draft) => changePartitions(draft, draft.topicsById.values(), withRecoveryCompleted),
+  'replica-count-accepted': (draft, { topicId }) =>
+    changePartitions(draft, [topicOf(draft, topicId)], withoutWantedReplicaCount),
 }
 
-type RecoveryRecord = RecordOf<
-  'broker-fenced' | 'partition-recovered' | 'recovery-completed' | 'replica-count-accepted'
->
+type PartitionChange = (partition: PartitionImage) => PartitionImage
 
-function applyRecoveryRecord(draft: Draft, record: RecoveryRecord): void {
-  const changeAll = (topics: Iterable<TopicImage>, change: (partition: PartitionImage) => PartitionImage): void => {
-    for (const topic of topics) {
-      const partitions = topic.partitions.map(change)
-      if (partitions.some((each, index) => each !== topic.partitions[index])) putTopic(draft, { ...topic, partitions })
-    }
-  }
-  switch (record.type) {
-    case 'broker-fenced':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDecommissioning: true })
-      banDirectory(draft, record.brokerId, { controllerCount: record.controllerCount })
-      changeAll(draft.topicsById.values(), (partition) => withBrokerLost(partition, record.brokerId))
-      return
-    case 'partition-recovered':
-      changePartition(draft, record, (partition) => withRecovery(partition, record.recovery))
-      return
-    case 'recovery-completed':
-      changeAll(draft.topicsById.values(), withRecoveryCompleted)
-      return
-    case 'replica-count-accepted':
-      changeAll([topicOf(draft, record.topicId)], withoutWantedReplicaCount)
+/** Changes all partitions of `topics`. A topic keeps its identity if none of its partitions changes. */
+function changePartitions(draft: Draft, topics: Iterable<TopicImage>, change: PartitionChange): void {
+  for (const topic of topics) {
+    const partitions = topic.partitions.map(change)
+    if (partitions.some((each, index) => each !== topic.partitions[index])) putTopic(draft, { ...topic, partitions })
   }
 }
 
@@ -357,7 +197,7 @@ function markReplicasLost(draft: Draft, retained: RetainedTopic, brokerId: numbe
 
 function initializeCluster(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
   invariant(draft.clusterId === null, 'the cluster is bootstrapped twice')
-  Object.assign(draft, draftOf(EMPTY_IMAGE), { clusterId, controllers, featureLevel })
+  Object.assign(draft, EMPTY_IMAGE, copiesOf(EMPTY_IMAGE), { clusterId, controllers, featureLevel })
 }
 
 function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
@@ -377,13 +217,9 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
   if (!storageLost) return
   draft.controllers = withNextGeneration(draft.controllers, brokerId)
   for (const retained of draft.retainedTopics.values()) markReplicasLost(draft, retained, brokerId)
-  for (const topic of draft.topicsById.values()) {
-    if (!topic.partitions.some((partition) => replicaOfPartition(partition, brokerId))) continue
-    const partitions = topic.partitions.map((partition) =>
-      replicaOfPartition(partition, brokerId) ? withLostReplica(draft, partition, brokerId) : partition,
-    )
-    putTopic(draft, { ...topic, partitions })
-  }
+  changePartitions(draft, draft.topicsById.values(), (partition) =>
+    replicaOfPartition(partition, brokerId) ? withLostReplica(draft, partition, brokerId) : partition,
+  )
 }
 
 /**
@@ -417,10 +253,10 @@ function banDirectory(draft: Draft, brokerId: number, loss: Pick<RemovedBroker, 
   draft.removedBrokers.set(brokerId, { ...previous, brokerId, metadataGeneration, directoryIds, ...loss })
 }
 
-function changeSettings(draft: Draft, { broker, set, unset }: RecordOf<'broker-settings-changed'>): void {
-  const settings = new Map([...(draft.brokerSettings.get(broker) ?? []), ...Object.entries(set)])
-  for (const name of unset) settings.delete(name)
-  putSettings(draft, broker, settings)
+function withChange(values: Iterable<readonly [string, string]>, { set, unset }: SettingsChange): Map<string, string> {
+  const changed = new Map([...values, ...Object.entries(set)])
+  for (const name of unset) changed.delete(name)
+  return changed
 }
 
 function putSettings(draft: Draft, broker: number | 'all', settings: ReadonlyMap<string, string>): void {
@@ -526,17 +362,19 @@ function nextGeneration(generation: number): number {
 function recordCommand(draft: Draft, { commandId, result }: RecordOf<'command-executed'>): void {
   invariant(!draft.commands.has(commandId), () => `command ${commandId} is executed twice`)
   draft.commands.set(commandId, { serial: draft.commandCount++, commandId, result })
-  if (draft.commands.size <= RETAINED_COMMAND_COUNT) return
-  for (const oldest of draft.commands.keys()) {
-    draft.commands.delete(oldest)
-    return
-  }
+  if (draft.commands.size > RETAINED_COMMAND_COUNT) draft.commands.delete(draft.commands.keys().next().value!)
 }
 
 function topicOf(draft: Draft, topicId: string): TopicImage {
   const topic = draft.topicsById.get(topicId)
   invariant(topic !== undefined, () => `a record names topic id ${topicId}, which does not exist`)
   return topic
+}
+
+function retainedTopicOf(draft: Draft, topicId: string): RetainedTopic {
+  const retained = draft.retainedTopics.get(topicId)
+  invariant(retained !== undefined, () => `a record names topic id ${topicId}, which is not retained`)
+  return retained
 }
 
 function brokerOf(draft: Draft, brokerId: number): BrokerImage {
@@ -559,11 +397,11 @@ function putBroker(draft: Draft, broker: BrokerImage): void {
   draft.brokers.set(broker.brokerId, broker)
 }
 
-function changePartition(
-  draft: Draft,
-  partitionName: { readonly topicId: string; readonly partition: number },
-  change: (partition: PartitionImage) => PartitionImage,
-): void {
+function changeBroker(draft: Draft, brokerId: number, change: Partial<BrokerImage>): void {
+  putBroker(draft, { ...brokerOf(draft, brokerId), ...change })
+}
+
+function changePartition(draft: Draft, partitionName: PartitionName, change: PartitionChange): void {
   const topic = topicOf(draft, partitionName.topicId)
   const partition = topic.partitions[partitionName.partition]
   invariant(

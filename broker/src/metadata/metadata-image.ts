@@ -160,10 +160,7 @@ export function metadataMembers(image: MetadataImage): MetadataMembers {
 
 /** Whether a data directory belongs to a broker that was decommissioned. Its broker id may have been reused since. */
 export function isRemovedDirectory(image: Pick<MetadataImage, 'removedBrokers'>, directoryId: string): boolean {
-  for (const { directoryIds } of image.removedBrokers.values()) {
-    if (directoryIds.includes(directoryId)) return true
-  }
-  return false
+  return image.removedBrokers.values().some(({ directoryIds }) => directoryIds.includes(directoryId))
 }
 
 /** Whether two lists hold the same replicas, in any order. */

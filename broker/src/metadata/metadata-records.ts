@@ -5,6 +5,7 @@
  */
 
 import type { BrokerProfile, SharedSettings } from '../config/shared-settings.ts'
+import type { SettingsChange } from '../config/stored-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BalanceRecord } from './balance-image.ts'
 import type { SecurityRecord } from './security-image.ts'
@@ -91,7 +92,7 @@ export interface Sites {
   readonly switch: { readonly to: string; readonly phase: 'copying' | 'moving' | 'controllers' } | null
 }
 
-interface PartitionName {
+export interface PartitionName {
   readonly topicId: string
   readonly partition: number
 }
@@ -132,12 +133,7 @@ export type MetadataRecord =
       readonly partitions: readonly PartitionRecord[]
     }
   /** Keys in `unset` are reset to their defaults. */
-  | {
-      readonly type: 'topic-config-changed'
-      readonly topicId: string
-      readonly set: Readonly<Record<string, string>>
-      readonly unset: readonly string[]
-    }
+  | ({ readonly type: 'topic-config-changed'; readonly topicId: string } & SettingsChange)
   | { readonly type: 'partitions-added'; readonly topicId: string; readonly partitions: readonly PartitionRecord[] }
   /** All producer ids below `nextProducerId` are allocated. */
   | { readonly type: 'producer-ids-allocated'; readonly nextProducerId: number }
@@ -182,12 +178,7 @@ export type MetadataRecord =
   /** Stops restoring the replicas that a topic has lost in a disaster. */
   | { readonly type: 'replica-count-accepted'; readonly topicId: string }
   /** Changes dynamic settings. Names in `unset` are reset to each broker's startup value. */
-  | {
-      readonly type: 'broker-settings-changed'
-      readonly broker: number | 'all'
-      readonly set: Readonly<Record<string, string>>
-      readonly unset: readonly string[]
-    }
+  | ({ readonly type: 'broker-settings-changed'; readonly broker: number | 'all' } & SettingsChange)
   | SecurityRecord
   | BalanceRecord
   /** Stores a command's result, so that a retry gets the same result. It is the last record that a command writes. */

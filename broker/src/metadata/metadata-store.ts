@@ -4,7 +4,7 @@
  * Invariant: the rows and the applied log offset (key `meta/applied`) change in one synced write, so that after a crash
  * no record is applied twice or skipped.
  */
-import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
+import { deletionsOf, type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import { MetadataError } from './metadata-error.ts'
 import { EMPTY_IMAGE, type MetadataImage } from './metadata-image.ts'
 import { imageOfRows, METADATA_ROW_PREFIX, rowChanges } from './metadata-rows.ts'
@@ -19,16 +19,12 @@ export class MetadataStore {
 
   /** Loads the stored image, which is empty in a new store. Errors: MetadataError for unreadable rows; StoreError. */
   async load(): Promise<MetadataImage> {
-    const rows: (readonly [string, Buffer])[] = []
-    for await (const row of this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX))) rows.push(row)
-    return imageOfRows(rows)
+    return imageOfRows(await Array.fromAsync(this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX))))
   }
 
   /** Returns the operations that replace whatever is stored by `image`. Errors: StoreError. */
   async replacementBy(image: MetadataImage): Promise<StoreOperation[]> {
-    const removals: StoreOperation[] = []
-    for await (const [key] of this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX)))
-      removals.push({ kind: 'delete', key })
+    const removals = await deletionsOf(this.#store, METADATA_ROW_PREFIX)
     return image.clusterId === null ? removals : [...removals, ...rowChanges(EMPTY_IMAGE, image)]
   }
 

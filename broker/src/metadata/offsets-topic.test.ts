@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { DecisionContext } from '../controller/commands.ts'
-import { decideEnsureOffsetsTopic } from '../controller/coordinator-topics.ts'
+import { decideEnsureTopic } from '../controller/coordinator-topics.ts'
 import { planCluster } from '../controller/planner/planner.ts'
 import { decideAddPartitions, decideAlterTopicConfig, decideDeleteTopic } from '../controller/topic-decisions.ts'
 import { replay } from './apply-records.ts'
@@ -50,11 +50,7 @@ function contextOf(down: readonly number[] = []): DecisionContext {
 }
 
 function ensured(image: MetadataImage, context = contextOf()): MetadataImage {
-  const decision = decideEnsureOffsetsTopic(
-    image,
-    { type: 'ensure-offsets-topic', partitionCount: PARTITION_COUNT },
-    context,
-  )
+  const decision = decideEnsureTopic(image, { type: 'ensure-offsets-topic', partitionCount: PARTITION_COUNT }, context)
   assert.ok(!isStratalogError(decision))
   return replay(image, decision.records, image.metadataOffset + decision.records.length)
 }
@@ -79,7 +75,7 @@ test('the topic is created once, with at most three replicas, on live brokers th
 
 test('the topic is not created if no broker accepts replicas', () => {
   const command = { type: 'ensure-offsets-topic', partitionCount: PARTITION_COUNT } as const
-  const decision = decideEnsureOffsetsTopic(imageOf([broker(1)]), command, contextOf([1]))
+  const decision = decideEnsureTopic(imageOf([broker(1)]), command, contextOf([1]))
   assert.ok(decision instanceof StratalogError)
   assert.equal(decision.code, 'INVALID_REPLICATION_FACTOR')
 })

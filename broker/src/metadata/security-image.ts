@@ -10,19 +10,22 @@ export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
 export type ResourceType = 'topic' | 'group' | 'cluster' | 'transactional-id' | 'delegation-token' | 'user'
 
-export type Operation =
-  | 'read'
-  | 'write'
-  | 'create'
-  | 'delete'
-  | 'alter'
-  | 'describe'
-  | 'cluster-action'
-  | 'describe-configs'
-  | 'alter-configs'
-  | 'idempotent-write'
-  | 'create-tokens'
-  | 'describe-tokens'
+export const OPERATIONS = [
+  'read',
+  'write',
+  'create',
+  'delete',
+  'alter',
+  'describe',
+  'cluster-action',
+  'describe-configs',
+  'alter-configs',
+  'idempotent-write',
+  'create-tokens',
+  'describe-tokens',
+] as const
+
+export type Operation = (typeof OPERATIONS)[number]
 
 /** A password verifier, with binary values in base64. It must be kept secret, like anything that contains it. */
 export interface Credential {

@@ -1,11 +1,15 @@
 /** Schemas for the stored form of users, ACLs and quotas. */
+
 import * as v from '@badrap/valita'
 import type { Acl, Credential, Quota, SecurityRecord } from './security-image.ts'
+import { OPERATIONS } from './security-image.ts'
 
 const text = v.string()
+const oneOf = <const Choice extends string>(...choices: Choice[]): v.Type<Choice> =>
+  v.union(...choices.map((choice) => v.literal(choice))) as v.Type<Choice>
 const name = text.assert((value) => value !== '', 'empty')
 const aclId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an ACL id')
-const mechanism = v.union(v.literal('SCRAM-SHA-256'), v.literal('SCRAM-SHA-512'))
+const mechanism = oneOf('SCRAM-SHA-256', 'SCRAM-SHA-512')
 
 const credentialFields = {
   user: name,
@@ -18,23 +22,13 @@ const credentialFields = {
 
 const aclFields = {
   id: aclId,
-  resourceType: v.union(
-    ...(['topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'] as const).map((type) =>
-      v.literal(type),
-    ),
-  ) as v.Type<Acl['resourceType']>,
-  pattern: v.union(v.literal('literal'), v.literal('prefixed')),
+  resourceType: oneOf('topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'),
+  pattern: oneOf('literal', 'prefixed'),
   name,
   principal: name,
   host: name,
-  operation: v.union(
-    ...(['all', 'read', 'write', 'create', 'delete', 'alter', 'describe'] as const).map((each) => v.literal(each)),
-    ...(['cluster-action', 'describe-configs', 'alter-configs', 'idempotent-write'] as const).map((each) =>
-      v.literal(each),
-    ),
-    ...(['create-tokens', 'describe-tokens'] as const).map((each) => v.literal(each)),
-  ) as v.Type<Acl['operation']>,
-  permission: v.union(v.literal('allow'), v.literal('deny')),
+  operation: oneOf('all', ...OPERATIONS),
+  permission: oneOf('allow', 'deny'),
 }
 
 const entity = v.object({

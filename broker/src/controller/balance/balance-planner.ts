@@ -89,16 +89,10 @@ export class BalancePlanner {
     this.#partitionsByBroker = this.#brokers.map(() => new Set())
     const meanBytes = bytesOf(partitions) / Math.max(1, this.#brokers.length)
     const topicReplicaCounts = new Map<string, number[]>()
-    for (const { topic } of partitions)
-      if (!topicReplicaCounts.has(topic))
-        topicReplicaCounts.set(
-          topic,
-          this.#brokers.map(() => 0),
-        )
     this.#partitions = partitions.map((partition) => ({
       partition,
       isFixed: partition.isImmovable || partition.isPinned === true,
-      topicReplicaCounts: topicReplicaCounts.get(partition.topic)!,
+      topicReplicaCounts: topicReplicaCounts.getOrInsertComputed(partition.topic, () => this.#brokers.map(() => 0)),
       loads: replicaLoads(partition),
       leaderLoads: leaderLoads(partition),
       copyCost: copyCost(partition, meanBytes),
