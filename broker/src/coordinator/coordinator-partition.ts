@@ -11,7 +11,10 @@
  * For each leader epoch, a loader rebuilds the state from the committed log and creates the active coordinator that
  * serves requests. After a permanent failure, clients get STORAGE_ERROR.
  */
+
 import { InvariantError, StratalogError } from '@stratalog/proto'
+import type { ReplicatedState } from '../replication/log-follower.ts'
+import { LogFollower } from '../replication/log-follower.ts'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -157,6 +160,33 @@ export class CoordinatorPartition<Active extends EpochCoordinator> {
     if (this.#state.kind === 'ended') return
     this.#cancelReload?.()
     this.#become({ kind: 'ended', error }, error)
+  }
+
+  /**
+   * Replays the whole log into `state`, and then calls `activate` if the load is still current.
+   * @returns a function that stops the replay.
+   */
+  protected replay(
+    load: LoadAttempt<Active>,
+    state: ReplicatedState,
+    logFields: object,
+    activate: () => void,
+  ): () => void {
+    const { log, clock, logger } = this.#options
+    const listener = {
+      onAdvance: () => undefined,
+      onUnreadable: (err: unknown) =>
+        logger.warn({ ...logFields, err }, `cannot read the ${this.#coordinatorType} log; retrying`),
+      onFailed: (error: unknown) => this.fail(error),
+    }
+    const follower = new LogFollower(log, state, listener, { clock, intervalMs: 0 })
+    follower.start()
+    follower.whenApplied(log.logEndOffset).then(
+      () => load.isCurrent() && activate(),
+      // The load was cancelled, or it failed and `listener.onFailed` has handled the error.
+      () => undefined,
+    )
+    return () => void follower.close()
   }
 
   #load(epoch: number): void {

@@ -1,4 +1,5 @@
 /** Builds the topic catalog for each metadata image. Unchanged topics keep their object identity across catalogs. */
+import { isDeepStrictEqual } from 'node:util'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { type TopicCatalog, type TopicSummary, topicCatalogOf } from './consumer-groups/topic-catalog.ts'
 
@@ -14,7 +15,7 @@ export class TopicCatalogBuilder {
   /** Returns the catalog for a metadata image. Images must be passed from oldest to newest. */
   build({ topicsById, retainedTopics, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
-    const sameRacks = areSameRacks(racks, this.#racks)
+    const sameRacks = isDeepStrictEqual(racks, this.#racks)
     const cachedTopics = new Map<string, CachedTopic>()
     for (const image of topicsById.values()) {
       const cached = this.#cachedTopics.get(image.topicId)
@@ -46,8 +47,4 @@ function racksOf(brokers: ReadonlyMap<number, BrokerImage>): ReadonlyMap<number,
   const racks = new Map<number, string>()
   for (const { brokerId, rack } of brokers.values()) if (rack !== '') racks.set(brokerId, rack)
   return racks
-}
-
-function areSameRacks(left: ReadonlyMap<number, string>, right: ReadonlyMap<number, string>): boolean {
-  return left.size === right.size && [...left].every(([brokerId, rack]) => right.get(brokerId) === rack)
 }

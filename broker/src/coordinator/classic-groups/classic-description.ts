@@ -2,10 +2,13 @@
  * Describes classic groups for operators, in two forms. One has the members' raw protocol metadata. The other is the
  * member description that all kinds of group share.
  */
+
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
-import type { MemberDescription } from '../consumer-groups/group-types.ts'
+import { EMPTY_SUBSCRIPTION, type MemberDescription } from '../consumer-groups/group-types.ts'
 import type { TopicCatalog } from '../consumer-groups/topic-catalog.ts'
 import { type ClassicGroup, type ClassicMember, type ClassicState, metadataFor } from './classic-group.ts'
+import type { JoinedMember } from './classic-types.ts'
+import type { ClassicMemberValue } from './classic-value.ts'
 import { NO_BYTES } from './classic-value.ts'
 import { CONSUMER_PROTOCOL, readAssignment, readSubscription } from './consumer-protocol.ts'
 
@@ -19,14 +22,9 @@ export interface ClassicDescription {
   readonly members: readonly DescribedClassicMember[]
 }
 
-export interface DescribedClassicMember {
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly clientId: string
-  readonly address: string
-  readonly metadata: Buffer
-  readonly assignment: Buffer
-}
+export interface DescribedClassicMember
+  extends Pick<ClassicMemberValue, 'clientId' | 'address' | 'assignment'>,
+    JoinedMember {}
 
 /**
  * Describes a classic group. Metadata and assignments belong to a completed generation, so they are empty during a
@@ -75,13 +73,12 @@ function memberOf(
     target: assigned,
     revoking: EMPTY_ASSIGNMENT,
     subscription: {
+      ...EMPTY_SUBSCRIPTION,
       topics: subscription?.topics ?? [],
-      topicPattern: '',
       rack,
       clientId,
       rebalanceTimeoutMs,
       sessionTimeoutMs,
-      assignor: '',
     },
     away: false,
     isClassic: true,

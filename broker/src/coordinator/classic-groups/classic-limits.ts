@@ -1,6 +1,7 @@
 /** Validates classic-protocol requests against their limits. Errors name the field, its value and the limit. */
+
 import { StratalogError } from '@stratalog/proto'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { groupFullError } from '../consumer-groups/group-limits.ts'
 import type { GroupConfig } from '../consumer-groups/group-types.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicJoin, ClassicSync } from './classic-types.ts'
@@ -28,10 +29,7 @@ export function checkGroupBytes(classic: ClassicGroup, { groupId, protocols }: C
   for (const { metadata } of protocols) bytes += metadata.length
   if (bytes <= GROUP_BYTES_MAX) return null
   const text = `the member metadata of group ${groupId} has ${bytes} bytes; the limit is ${GROUP_BYTES_MAX}`
-  return atCapacity(
-    'group-size',
-    new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(GROUP_BYTES_MAX) } }),
-  )
+  return groupFullError(text, GROUP_BYTES_MAX)
 }
 
 export function checkAssignmentBytes({ groupId, assignments }: ClassicSync): StratalogError | null {

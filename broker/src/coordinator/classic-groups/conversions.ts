@@ -95,11 +95,7 @@ export function maybeConvertToClassic(pending: PendingRecords): boolean {
   const generation = Math.max(...members.map(({ current }) => current.memberEpoch))
   for (const member of members) {
     classic.add(toClassicMember(member, context.topics, generation))
-    const keys = { groupId, memberId: member.memberId, value: null } as const
-    const hadTarget = member.target.size > 0
-    pending.put({ type: 'member', ...keys })
-    if (hadTarget) pending.put({ type: 'target', ...keys })
-    pending.put({ type: 'current', ...keys })
+    pending.removeMember(member)
   }
   classic.protocol = classic.votedProtocol()
   classic.leaderId = members[0]!.memberId
@@ -174,18 +170,9 @@ function toClassicMember(
   const { protocols, version } = value.classic!
   const owned = union(current.assigned, current.revoking)
   const metadata = writeSubscription({ version, topics: value.topics, owned, generation, rack: rack ?? '' }, topics)
-  const member = new ClassicMember(
-    memberId,
-    {
-      instanceId,
-      clientId,
-      address,
-      sessionTimeoutMs,
-      rebalanceTimeoutMs,
-      protocols: protocols.map((name) => ({ name, metadata })),
-    },
-    lastHeartbeatMs,
-  )
+  const shared = { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs }
+  const classicValue = { ...shared, protocols: protocols.map((name) => ({ name, metadata })) }
+  const member = new ClassicMember(memberId, classicValue, lastHeartbeatMs)
   member.assignment = writeAssignment(owned, version, topics)
   member.formerGeneration = current.memberEpoch
   return member

@@ -1,18 +1,13 @@
 /** Handles JoinGroup for new members, returning members and rebalances. */
+
 import { StratalogError } from '@stratalog/proto'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { groupFullError } from '../consumer-groups/group-limits.ts'
 import { checkMember, fencedInstance, rebalanceInProgress } from './classic-checks.ts'
 import { ClassicMember } from './classic-group.ts'
 import { checkGroupBytes } from './classic-limits.ts'
 import type { ClassicJoin } from './classic-types.ts'
 import type { ClassicProtocol } from './classic-value.ts'
-import {
-  beginOrContinueRebalance,
-  beginRebalance,
-  type ClassicOperation,
-  continueRebalance,
-  storeGeneration,
-} from './rebalance.ts'
+import { beginOrContinueRebalance, type ClassicOperation, removeClassicMember, storeGeneration } from './rebalance.ts'
 import { hasUnassignedPartitions } from './unassigned-partitions.ts'
 
 /**
@@ -35,7 +30,7 @@ export function join(operation: ClassicOperation, request: ClassicJoin, requestI
   const existingMember = checkMember(classic, groupId, request)
   if (existingMember instanceof StratalogError) return existingMember
   if (classic.state === 'preparing' || mustRebalance(operation, existingMember, request)) {
-    updateMemberMetadata(existingMember, request)
+    existingMember.value = { ...memberMetadata(request), instanceId: existingMember.value.instanceId }
     deferJoinResponse(operation, existingMember, requestId)
     beginOrContinueRebalance(operation, `member ${memberId} rejoined`)
     return null
@@ -84,14 +79,8 @@ function replaceStaticMember(
   const { classic, effects } = operation
   const { groupId, newMemberId, canSkipAssignment } = request
   const formerLeaderId = classic.leaderId
-  for (const waitingRequestId of [classic.joining.get(previousMember), classic.syncing.get(previousMember)]) {
-    if (waitingRequestId !== undefined)
-      effects.classicResponses.push({
-        requestId: waitingRequestId,
-        response: fencedInstance(groupId, previousMember.memberId, request.instanceId),
-      })
-  }
-  classic.remove(previousMember)
+  const fenced = (): StratalogError => fencedInstance(groupId, previousMember.memberId, request.instanceId)
+  removeClassicMember(operation, previousMember, fenced)
   const member = new ClassicMember(newMemberId, memberMetadata(request), effects.nowMs)
   member.assignment = previousMember.assignment
   classic.add(member)
@@ -105,8 +94,7 @@ function replaceStaticMember(
   if (!isAssignmentCurrent) {
     deferJoinResponse(operation, member, requestId)
     // In the state `completing`, start a new rebalance, because the leader may assign partitions to the old member id.
-    if (classic.state === 'preparing') continueRebalance(operation)
-    else beginRebalance(operation, `static member ${newMemberId} joined`)
+    beginOrContinueRebalance(operation, `static member ${newMemberId} joined`)
     return
   }
   storeGeneration(operation)
@@ -136,10 +124,6 @@ function deferJoinResponse({ classic, effects }: ClassicOperation, member: Class
   classic.joining.set(member, requestId)
 }
 
-function updateMemberMetadata(member: ClassicMember, request: ClassicJoin): void {
-  member.value = { ...memberMetadata(request), instanceId: member.value.instanceId }
-}
-
 function memberMetadata(request: ClassicJoin): ClassicMember['value'] {
   const { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols } = request
   return { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols }
@@ -154,10 +138,7 @@ function checkGroupSize({ classic, effects }: ClassicOperation, memberId: string
   const count = isPreparing ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
   const text = `group ${effects.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
-  return atCapacity(
-    'group-size',
-    new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } }),
-  )
+  return groupFullError(text, groupSizeMax)
 }
 
 function noCommonProtocol({ classic, effects }: ClassicOperation, request: ClassicJoin): StratalogError {

@@ -10,12 +10,14 @@
  * None of these requests waits for other members, because a joining member has already released every partition that
  * it does not report as owned.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { type Assignment, filterAssignment, intersection, union } from '../consumer-groups/assignment.ts'
 import type { Group } from '../consumer-groups/group.ts'
 import { checkSubscription } from '../consumer-groups/group-limits.ts'
+import { EMPTY_SUBSCRIPTION } from '../consumer-groups/group-types.ts'
 import type { Member } from '../consumer-groups/member.ts'
-import { addMember, checkGroupCapacity, removeMember, updateMemberMetadata } from '../consumer-groups/membership.ts'
+import { addMember, checkGroupCapacity, updateMemberMetadata } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { hasAssignmentChange, reconcile } from '../consumer-groups/reconciliation.ts'
 import { assignPartitions } from '../consumer-groups/targets.ts'
@@ -31,15 +33,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   const subscription = protocolType === CONSUMER_PROTOCOL ? subscriptionIn(protocols, context.topics) : null
   if (subscription === null || !hasCommonProtocol(group, request)) return noCommonProtocol(request)
   const { topics, rack } = subscription
-  const subscriptionToCheck = {
-    topics,
-    rack,
-    topicPattern: '',
-    clientId: '',
-    assignor: '',
-    rebalanceTimeoutMs: 0,
-    sessionTimeoutMs: 0,
-  }
+  const subscriptionToCheck = { ...EMPTY_SUBSCRIPTION, topics, rack }
   const instanceOwner = instanceId === null ? undefined : group.members.get(group.instances.get(instanceId) ?? '')
   const existingMember = group.members.get(request.memberId)
   const error =
@@ -123,7 +117,7 @@ export function leaveMixed(
     const member = group.members.get(currentMemberId ?? '')
     if (member === undefined) return unknownClassicMember(groupId, memberId)
     if (memberId !== '' && member.memberId !== memberId) return fencedInstance(groupId, memberId, instanceId)
-    removeMember(pending, member)
+    pending.removeMember(member)
     events.push(`member ${member.memberId} of group ${groupId} left`)
     hasAnyMemberLeft = true
     return null

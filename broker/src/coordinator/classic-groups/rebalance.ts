@@ -1,6 +1,7 @@
 /**
  * The rebalance of a classic group: members join, the leader assigns partitions, and members fetch their assignments.
  */
+import { type StratalogError } from '@stratalog/proto'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
@@ -18,8 +19,9 @@ export interface ClassicOperation {
  * @param reason the reason to log.
  */
 export function beginOrContinueRebalance(operation: ClassicOperation, reason: string): void {
-  if (operation.classic.state === 'preparing') continueRebalance(operation)
-  else beginRebalance(operation, reason)
+  const { classic } = operation
+  if (classic.state !== 'preparing') beginRebalance(operation, reason)
+  else if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(operation)
 }
 
 /** Starts or advances a rebalance after members were removed. */
@@ -51,12 +53,6 @@ export function beginRebalance(operation: ClassicOperation, reason: string): voi
     classic.remainingInitialDelayMs = Math.max(0, classic.rebalanceTimeoutMs - initialRebalanceDelayMs)
   } else if (classic.haveAllJoined) completeJoins(operation)
   else classic.joinDeadlineMs = nowMs + classic.rebalanceTimeoutMs
-}
-
-/** Completes the join phase of the current rebalance if all members have joined and no initial delay is running. */
-export function continueRebalance(operation: ClassicOperation): void {
-  const { classic } = operation
-  if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(operation)
 }
 
 /** Handles the join deadline. If the group was empty, the deadline is extended while new members keep joining. */
@@ -145,11 +141,13 @@ export function storeGeneration({ classic, effects }: ClassicOperation): void {
   })
 }
 
-export function removeClassicMember({ classic, effects }: ClassicOperation, member: ClassicMember): void {
-  const { groupId } = effects.group
+export function removeClassicMember(
+  { classic, effects }: ClassicOperation,
+  member: ClassicMember,
+  error: () => StratalogError = () => unknownClassicMember(effects.group.groupId, member.memberId),
+): void {
   for (const requestId of [classic.joining.get(member), classic.syncing.get(member)]) {
-    if (requestId === undefined) continue
-    effects.classicResponses.push({ requestId, response: unknownClassicMember(groupId, member.memberId) })
+    if (requestId !== undefined) effects.classicResponses.push({ requestId, response: error() })
   }
   classic.remove(member)
 }

@@ -32,7 +32,7 @@ export function partitionCount(set: Assignment): number {
 
 export function hasPartition(set: Assignment, topicId: string, partition: number): boolean {
   const partitions = set.get(topicId)
-  return partitions !== undefined && indexOf(partitions, partition) >= 0
+  return partitions !== undefined && sortedIncludes(partitions, partition)
 }
 
 export function hasMatchingPartition(
@@ -50,7 +50,7 @@ export function sameAssignment(left: Assignment, right: Assignment): boolean {
   if (left.size !== right.size) return false
   for (const [topicId, partitions] of left) {
     const others = right.get(topicId)
-    if (others === undefined || !samePartitions(partitions, others)) return false
+    if (others === undefined || !sameItems(partitions, others)) return false
   }
   return true
 }
@@ -106,20 +106,20 @@ function sortedDistinct(list: number[]): readonly number[] {
   return list.filter((partition, i) => i === 0 || partition !== list[i - 1])
 }
 
-function samePartitions(left: readonly number[], right: readonly number[]): boolean {
-  if (left === right) return true
-  return left.length === right.length && left.every((partition, i) => partition === right[i])
+export function sameItems<Item>(left: readonly Item[], right: readonly Item[]): boolean {
+  return left === right || (left.length === right.length && left.every((item, i) => item === right[i]))
 }
 
-function indexOf(partitions: readonly number[], partition: number): number {
+/** Binary search in an ascending list. */
+export function sortedIncludes<Item extends number | string>(items: readonly Item[], item: Item): boolean {
   let low = 0
-  let high = partitions.length - 1
+  let high = items.length - 1
   while (low <= high) {
     const middle = (low + high) >> 1
-    const found = partitions[middle]!
-    if (found === partition) return middle
-    if (found < partition) low = middle + 1
+    const found = items[middle]!
+    if (found === item) return true
+    if (found < item) low = middle + 1
     else high = middle - 1
   }
-  return -1
+  return false
 }

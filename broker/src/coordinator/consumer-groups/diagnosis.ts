@@ -2,7 +2,7 @@
 
 import { joinFirst } from '@stratalog/proto'
 import { formatDuration } from '@stratalog/proto/duration'
-import { type Assignment, partitionCount } from './assignment.ts'
+import { type Assignment, intersection, partitionCount } from './assignment.ts'
 import type { GroupDescription, MemberDescription } from './group-types.ts'
 
 /** The reason why a partition cannot be read, as reported by its leader. */
@@ -48,17 +48,12 @@ export function diagnoseGroup(
 
 function describeIssue(issue: PartitionIssue, topicName: TopicNames): string {
   const subject = `Partition ${topicName(issue.topicId)}-${issue.partition}`
-  switch (issue.kind) {
-    case 'no-leader':
-      return `${subject} has no leader.`
-    case 'offset-out-of-range': {
-      const { offset, logStartOffset, visibleEnd } = issue
-      if (offset < logStartOffset) {
-        return `${subject} is committed at offset ${offset}, and the records before ${logStartOffset} are deleted: members with onOutOfRange=fail stop there until the group is reset.`
-      }
-      return `${subject} is committed at offset ${offset}, which is out of range: the log has ${logStartOffset} to ${visibleEnd}.`
-    }
+  if (issue.kind === 'no-leader') return `${subject} has no leader.`
+  const { offset, logStartOffset, visibleEnd } = issue
+  if (offset < logStartOffset) {
+    return `${subject} is committed at offset ${offset}, and the records before ${logStartOffset} are deleted: members with onOutOfRange=fail stop there until the group is reset.`
   }
+  return `${subject} is committed at offset ${offset}, which is out of range: the log has ${logStartOffset} to ${visibleEnd}.`
 }
 
 function describeMember(member: MemberDescription, topicName: TopicNames, silenceLimitMs: number): string[] {
@@ -66,15 +61,14 @@ function describeMember(member: MemberDescription, topicName: TopicNames, silenc
   const sentences = member.stalls.map(({ topicId, partition, offset, forMs }) => {
     return `${name} has been at offset ${offset} of ${topicName(topicId)}-${partition} for ${formatDuration(forMs)}.`
   })
+  const remainingMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
   if (member.away) {
-    const remainingMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
     const reservedCount = partitionCount(member.target)
     return [
       `${name} has left temporarily; ${partitions(reservedCount)} reserved for it for another ${formatDuration(remainingMs)}.`,
     ]
   }
   if (member.silentMs > silenceLimitMs) {
-    const remainingMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
     const heldCount = partitionCount(member.assigned) + partitionCount(member.revoking)
     sentences.push(
       `${name} has sent no heartbeat for ${formatDuration(member.silentMs)} and holds ${heldCount} partitions; it is removed in ${formatDuration(remainingMs)}.`,
@@ -97,11 +91,7 @@ function describeRevocations(group: GroupDescription, topicName: TopicNames): st
 }
 
 function waitsFor({ target }: MemberDescription, revoking: Assignment): boolean {
-  for (const [topicId, partitions] of revoking) {
-    const wanted = target.get(topicId)
-    if (wanted !== undefined && partitions.some((partition) => wanted.includes(partition))) return true
-  }
-  return false
+  return intersection(revoking, target).size > 0
 }
 
 function describeAssignment(group: GroupDescription): string[] {

@@ -1,4 +1,5 @@
 /** Exports and imports the durable state of groups for backups. Members and open transactions are excluded. */
+
 import { StratalogError } from '@stratalog/proto'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
@@ -8,7 +9,7 @@ import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
 import { controlsBytes, hasCustomControls } from './group-controls.ts'
 import { checkOffsetCount } from './group-limits.ts'
-import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE, type UnfinishedJob } from './group-records.ts'
+import { type GroupRecord, pageOf, type UnfinishedJob } from './group-records.ts'
 import { checkNotQueueGroup, type GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { setKafkaOffsets } from './kafka-offsets.ts'
@@ -246,12 +247,7 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const existing = group.queues.get(topicId, partition)
   if ((existing?.endOffset ?? -1) >= endOffset) return null
   const recordKey = { groupId: group.groupId, topicId, partition }
-  const pages = new Map<number, UnfinishedJob[]>()
-  for (const job of openJobs) {
-    const page = Math.floor(job.offset / OFFSETS_PER_QUEUE_PAGE)
-    if (!pages.has(page)) pages.set(page, [])
-    pages.get(page)!.push(job)
-  }
+  const pages = Map.groupBy(openJobs, ({ offset }) => pageOf(offset))
   for (const page of [...(existing?.pages.keys() ?? [])]) {
     if (!pages.has(page)) pending.put({ type: 'queue-page', ...recordKey, page, value: null })
   }

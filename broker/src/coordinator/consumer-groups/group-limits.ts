@@ -1,5 +1,7 @@
 /** Validates group requests against their limits. Errors name the field, its value and the limit. */
+
 import { type ErrorName, StratalogError } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscription } from './group-types.ts'
 
 /**
@@ -160,6 +162,11 @@ function checkTimeout(field: string, value: number, min: number, max: number): S
 function overLimit(field: string, actual: number, max: number, code: ErrorName, unit = 'characters'): StratalogError {
   const text = `${field} has ${actual} ${unit}; the limit is ${max}`
   return new StratalogError(code, text, { metadata: { field, limit: String(max) } })
+}
+
+export function groupFullError(text: string, limit: number): StratalogError {
+  const metadata = { limit: String(limit) }
+  return atCapacity('group-size', new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata }))
 }
 
 function outOfRange(

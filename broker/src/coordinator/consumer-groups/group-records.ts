@@ -8,8 +8,10 @@
  * The topic also holds the state of queue groups, whose workers take single jobs from a work queue. A job is *open*
  * from its first delivery until it is finished. Data that a transaction has written but not committed is *staged*.
  */
+
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
+import { type TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 
 export interface GroupValue {
@@ -156,33 +158,27 @@ export interface InterruptedOffset {
   readonly after: OffsetValue
 }
 
+/** A record of a group. Its type, the group id and `Key` identify it, and a null value removes it. */
+type Keyed<Type extends string, Value, Key = unknown> = Key & {
+  readonly type: Type
+  readonly groupId: string
+  readonly value: Value | null
+}
+
+type MemberKey = { readonly memberId: string }
+type PartitionKey = { readonly topicId: string; readonly partition: number }
+
 export type GroupRecord =
   /** A null value removes the group and all its state. */
-  | { readonly type: 'group'; readonly groupId: string; readonly value: GroupValue | null }
+  | Keyed<'group', GroupValue>
   /** A null value removes the member with its target and current assignments. */
-  | {
-      readonly type: 'member'
-      readonly groupId: string
-      readonly memberId: string
-      readonly value: MemberValue | null
-    }
-  | { readonly type: 'target'; readonly groupId: string; readonly memberId: string; readonly value: TargetValue | null }
-  | {
-      readonly type: 'current'
-      readonly groupId: string
-      readonly memberId: string
-      readonly value: CurrentAssignmentValue | null
-    }
-  | {
-      readonly type: 'offset'
-      readonly groupId: string
-      readonly topicId: string
-      readonly partition: number
-      readonly value: OffsetValue | null
-    }
+  | Keyed<'member', MemberValue, MemberKey>
+  | Keyed<'target', TargetValue, MemberKey>
+  | Keyed<'current', CurrentAssignmentValue, MemberKey>
+  | Keyed<'offset', OffsetValue, PartitionKey>
   | StagedRecord
   /** A null value means that the group has no settings of its own. */
-  | { readonly type: 'group-settings'; readonly groupId: string; readonly value: SettingsValue | null }
+  | Keyed<'group-settings', SettingsValue>
   | QueueRecord
   | ControlsRecord
   | DelayedRecord
@@ -191,41 +187,31 @@ export type GroupRecord =
  * A group's controls on one queue: pause, rate limit, and bindings (filters that select the jobs it receives). The
  * value is null if none of them is set.
  */
-export interface ControlsRecord {
-  readonly type: 'queue-controls'
-  readonly groupId: string
+export interface ControlsRecord extends Keyed<'queue-controls', GroupControls> {
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  readonly value: GroupControls | null
 }
 
 /**
  * What one open transaction has staged in a group. The value is null when the transaction has ended. If it committed,
  * earlier records hold its offsets and job outcomes.
  */
-export interface StagedRecord {
-  readonly type: 'staged-offsets'
-  readonly groupId: string
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly value: StagedValue | null
-}
+export type StagedRecord = Keyed<'staged-offsets', StagedValue, TransactionId>
 
 /** Records of delayed jobs. They are not kept in memory, because there may be millions. See GroupRecordStore. */
 export type DelayedRecord =
   /** One delayed job. The value is null when the job was enqueued, cancelled or rescheduled. */
-  | {
-      readonly type: 'delayed-job'
-      readonly groupId: string
-      readonly jobId: string
-      /** ms since 1970. */
-      readonly dueMs: number
-      /** Orders jobs with the same due time; positive. Absent in jobs that were stored below feature level 3. */
-      readonly sequence?: number
-      readonly value: DelayedJob | null
-    }
+  | Keyed<'delayed-job', DelayedJob, DelayedJobKey>
   /** The batch of due jobs that is being enqueued, at most one per group. The value is null once it is enqueued. */
-  | { readonly type: 'job-dispatch'; readonly groupId: string; readonly value: JobDispatch | null }
+  | Keyed<'job-dispatch', JobDispatch>
+
+interface DelayedJobKey {
+  readonly jobId: string
+  /** ms since 1970. */
+  readonly dueMs: number
+  /** Orders jobs with the same due time; positive. Absent in jobs that were stored below feature level 3. */
+  readonly sequence?: number
+}
 
 export interface DelayedJob {
   /** The repeat interval; 0 = the job runs once or uses {@link cron}. */
@@ -277,22 +263,9 @@ export interface JobDispatch {
  */
 export type QueueRecord =
   /** A null value removes the partition. Its pages must be removed first. */
-  | {
-      readonly type: 'queue-end'
-      readonly groupId: string
-      readonly topicId: string
-      readonly partition: number
-      readonly value: { readonly endOffset: number } | null
-    }
+  | Keyed<'queue-end', { readonly endOffset: number }, PartitionKey>
   /** The open jobs in a range of {@link OFFSETS_PER_QUEUE_PAGE} offsets, ascending; null when there are none. */
-  | {
-      readonly type: 'queue-page'
-      readonly groupId: string
-      readonly topicId: string
-      readonly partition: number
-      readonly page: number
-      readonly value: { readonly jobs: readonly UnfinishedJob[] } | null
-    }
+  | Keyed<'queue-page', { readonly jobs: readonly UnfinishedJob[] }, PartitionKey & { readonly page: number }>
 
 export const OFFSETS_PER_QUEUE_PAGE = 1024
 

@@ -225,8 +225,7 @@ export class GroupShard {
     for (const item of deadlines.takeDue(nowMs)) {
       const group = item instanceof Member ? groups.get(item.groupId) : item
       if (group === undefined || groups.get(group.groupId) !== group) continue
-      const members = due.get(group) ?? []
-      due.set(group, members)
+      const members = due.getOrInsert(group, [])
       if (item instanceof Member) members.push(item)
     }
     return this.#table.changeEach(due.keys(), nowMs, (pending) => {
@@ -346,10 +345,10 @@ export class GroupShard {
    * not started consuming. Leader only.
    */
   firstOpenOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return [...this.#table.groups.values()].flatMap(({ queues }) => {
-      if (!queues.hasTopic(topicId)) return []
-      return [Array.from({ length: partitionCount }, (_, partition) => queues.firstOpenOffset(topicId, partition))]
-    })
+    const started = [...this.#table.groups.values()].filter(({ queues }) => queues.hasTopic(topicId))
+    return started.map(({ queues }) =>
+      Array.from({ length: partitionCount }, (_, partition) => queues.firstOpenOffset(topicId, partition)),
+    )
   }
 
   /** Throws InvariantError if the state is malformed. For tests. */

@@ -74,6 +74,16 @@ export interface Subscription {
   readonly assignor: string
 }
 
+export const EMPTY_SUBSCRIPTION: Subscription = {
+  topics: [],
+  topicPattern: '',
+  rack: '',
+  clientId: '',
+  rebalanceTimeoutMs: 0,
+  sessionTimeoutMs: 0,
+  assignor: '',
+}
+
 /** A record that a member has been processing for a long time. */
 export interface Stall {
   readonly topicId: string

@@ -6,9 +6,10 @@
  * Invariant (leader): a partition has at most one owner, the member that was assigned it and has not released it.
  * Invariant: `epoch` is at least the epoch in the group's record and that of every member; it only grows.
  */
+
 import { invariant } from '@stratalog/proto'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
-import { checkAssignment, EMPTY_ASSIGNMENT, hasMatchingPartition, hasPartition } from './assignment.ts'
+import { checkAssignment, EMPTY_ASSIGNMENT, hasMatchingPartition, hasPartition, sameItems } from './assignment.ts'
 import { GroupQueues } from './group-queues.ts'
 import type {
   CurrentAssignmentValue,
@@ -19,7 +20,7 @@ import type {
   OffsetValue,
 } from './group-records.ts'
 import type { GroupStateName } from './group-types.ts'
-import { Member, sameNames } from './member.ts'
+import { Member } from './member.ts'
 import { PartitionMap } from './partition-map.ts'
 import { estimatedBytesOf } from './record-bytes.ts'
 import { StagedOffsets } from './staged-offsets.ts'
@@ -354,7 +355,7 @@ export class Group {
     for (const { value } of this.members.values()) {
       if (value.topics === compared) continue
       compared = value.topics
-      if (sameNames(compared, topics)) return compared
+      if (sameItems(compared, topics)) return compared
     }
     return topics
   }

@@ -1,16 +1,20 @@
 /** Offsets as Kafka clients commit and fetch them: any int64 and any leader epoch are stored and returned unchanged. */
+
 import type { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { checkMetadata } from './group-limits.ts'
 import type { CommittedOffset, OffsetCommit } from './group-types.ts'
+import type { CommitCheck } from './offsets.ts'
 import { fetch, setOffsets } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { fetchStable, stage } from './staging.ts'
 
 /** How long a group without members or offsets is kept. Kafka removes such groups at this interval. */
 const EMPTY_GROUP_RETENTION_MS = 600_000
+
+const checkKafkaCommit: CommitCheck = ({ metadata }) => checkMetadata(metadata)
 
 /**
  * Keeps a group without offsets for a while, because Kafka's tools describe or delete a group after deleting its
@@ -29,7 +33,7 @@ export function setKafkaOffsets(
   commits: readonly OffsetCommit[],
   isMember: boolean,
 ): readonly CommittedOffset[] {
-  return setOffsets(pending, commits.map(clamped), isMember, ({ metadata }) => checkMetadata(metadata))
+  return setOffsets(pending, commits.map(clamped), isMember, checkKafkaCommit)
 }
 
 /**
@@ -42,15 +46,7 @@ export function stageKafkaOffsets(
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
 ): readonly CommittedOffset[] | StratalogError {
-  return stage(
-    pending,
-    null,
-    memberId,
-    transaction,
-    commits.map(clamped),
-    ({ metadata }) => checkMetadata(metadata),
-    true,
-  )
+  return stage(pending, null, memberId, transaction, commits.map(clamped), checkKafkaCommit, true)
 }
 
 /** Returns committed offsets as the Kafka client sent them; see {@link fetch} and {@link fetchStable}. */

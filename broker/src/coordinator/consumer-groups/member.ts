@@ -2,7 +2,7 @@
  * One member of a group: its durable state, and the state that only the coordinator keeps in memory. The group changes
  * the durable state by applying records; requests change the rest.
  */
-import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, sameAssignment } from './assignment.ts'
+import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, sameAssignment, sameItems } from './assignment.ts'
 import type { CurrentAssignmentValue, MemberValue } from './group-records.ts'
 import type { Stall, Subscription } from './group-types.ts'
 
@@ -103,7 +103,7 @@ export function subscriptionOf(value: MemberValue): Subscription {
 /** Whether all fields that affect the target assignment are equal. */
 export function sameAssignorInput(left: MemberValue, right: MemberValue): boolean {
   return (
-    sameNames(left.topics, right.topics) &&
+    sameItems(left.topics, right.topics) &&
     left.topicPattern === right.topicPattern &&
     left.rack === right.rack &&
     left.assignor === right.assignor
@@ -119,10 +119,6 @@ export function sameMemberValue(left: MemberValue, right: MemberValue): boolean 
     left.rebalanceTimeoutMs === right.rebalanceTimeoutMs &&
     left.sessionTimeoutMs === right.sessionTimeoutMs &&
     left.classic?.version === right.classic?.version &&
-    sameNames(left.classic?.protocols ?? [], right.classic?.protocols ?? [])
+    sameItems(left.classic?.protocols ?? [], right.classic?.protocols ?? [])
   )
-}
-
-export function sameNames(left: readonly string[], right: readonly string[]): boolean {
-  return left === right || (left.length === right.length && left.every((name, i) => name === right[i]))
 }

@@ -12,14 +12,14 @@
  * The functions add their changes to `pending`, which collects the records to append. A member's *target* is the
  * assignment that it is moving towards. A static member is *away* while it has left temporarily.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
-import { atCapacity } from '../../runtime/capacities.ts'
 import { fencedInstance } from '../classic-groups/classic-checks.ts'
 import { checkConvertible, convertToServerAssignment, maybeConvertToClassic } from '../classic-groups/conversions.ts'
 import { EMPTY_ASSIGNMENT } from './assignment.ts'
 import type { Group } from './group.ts'
-import { checkMemberIds, checkSubscription } from './group-limits.ts'
+import { checkMemberIds, checkSubscription, groupFullError } from './group-limits.ts'
 import type { MemberValue } from './group-records.ts'
 import { type HeartbeatRequest, type HeartbeatResponse, JOIN_EPOCH, TEMPORARY_LEAVE_EPOCH } from './group-types.ts'
 import { recordInterruptions, withdrawInterruptions } from './interruptions.ts'
@@ -84,7 +84,7 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
     if (member !== undefined && member.value.instanceId === null) return notStaticError(memberId)
     if (member !== undefined && !member.current.away) suspendMember(pending, member)
   } else if (member !== undefined) {
-    removeMember(pending, member)
+    pending.removeMember(member)
     pending.events.push(`member ${memberId} of group ${groupId} left`)
     if (!maybeConvertToClassic(pending)) assignPartitions(pending, true)
   }
@@ -120,7 +120,7 @@ export function removeOverdueMembers(pending: PendingRecords, members: readonly 
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${reason}`)
     // Only a session timeout suggests a crash. A slow member is alive, and a temporary leave is a clean shutdown.
     if (member.sessionDeadlineMs <= nowMs && !member.current.away) recordLostMember(pending, member)
-    removeMember(pending, member)
+    pending.removeMember(member)
     hasRemoved = true
   }
   if (hasRemoved && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
@@ -132,7 +132,7 @@ export function removeMembersAtAddress(pending: PendingRecords, address: string)
   for (const member of dead) {
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: its process exited`)
     if (!member.current.away) recordLostMember(pending, member)
-    removeMember(pending, member)
+    pending.removeMember(member)
   }
   if (dead.length > 0 && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
@@ -141,7 +141,7 @@ export function removeMembersAtAddress(pending: PendingRecords, address: string)
 export function removeMembers(pending: PendingRecords, members: readonly Member[], reason: string): void {
   for (const member of members) {
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${reason}`)
-    removeMember(pending, member)
+    pending.removeMember(member)
   }
   if (members.length > 0 && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
@@ -152,7 +152,7 @@ export function removeMembers(pending: PendingRecords, members: readonly Member[
  */
 export function removeIncompleteJoins(pending: PendingRecords): boolean {
   const incomplete = [...pending.group.members.values()].filter(({ current }) => current.memberEpoch === 0)
-  for (const member of incomplete) removeMember(pending, member)
+  for (const member of incomplete) pending.removeMember(member)
   return incomplete.length > 0
 }
 
@@ -185,7 +185,7 @@ export function addMember(pending: PendingRecords, memberId: string, value: Memb
   const target = former?.target ?? EMPTY_ASSIGNMENT
   if (former !== null) {
     if (!former.current.away) recordLostMember(pending, former)
-    removeMember(pending, former)
+    pending.removeMember(former)
   }
   const interrupted = group.interruptionsByMember.get(memberId)
   if (interrupted !== undefined) {
@@ -329,10 +329,7 @@ export function checkGroupCapacity({ group, context }: PendingRecords): Stratalo
   const { groupSizeMax } = context.config
   if (group.memberCount < groupSizeMax) return null
   const text = `group ${group.groupId} has ${group.memberCount} members; the limit is ${groupSizeMax}`
-  return atCapacity(
-    'group-size',
-    new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } }),
-  )
+  return groupFullError(text, groupSizeMax)
 }
 
 function staticMember(group: Group, instanceId: string | null): Member | null {
@@ -380,16 +377,6 @@ function recordLostMember(pending: PendingRecords, member: Member): void {
     interruptionsByMember.delete(memberId)
     count -= length
   }
-}
-
-export function removeMember(pending: PendingRecords, member: Member): void {
-  const { groupId } = pending.group
-  const { memberId } = member
-  const keys = { groupId, memberId, value: null } as const
-  const hadTarget = member.target.size > 0
-  pending.put({ type: 'member', ...keys })
-  if (hadTarget) pending.put({ type: 'target', ...keys })
-  pending.put({ type: 'current', ...keys })
 }
 
 function responseTo(pending: PendingRecords, request: HeartbeatRequest, member: Member): HeartbeatResponse {

@@ -43,13 +43,8 @@ export function checkCallerEpoch(group: Group, caller: MemberIdentity | null): M
 export function checkEmpty(group: Group): StratalogError | null {
   const count = group.memberCount
   if (count === 0) return null
-  return new StratalogError(
-    'GROUP_NOT_EMPTY',
-    `group ${group.groupId} has ${count} ${count === 1 ? 'member' : 'members'}`,
-    {
-      metadata: { memberCount: String(count) },
-    },
-  )
+  const text = `group ${group.groupId} has ${count} ${count === 1 ? 'member' : 'members'}`
+  return new StratalogError('GROUP_NOT_EMPTY', text, { metadata: { memberCount: String(count) } })
 }
 
 /**
@@ -119,12 +114,9 @@ export function setOffsets(
  */
 export function fetch(group: Group, partitions: Assignment | null): readonly CommittedOffset[] {
   if (partitions === null) return allOffsets(group)
-  const found: CommittedOffset[] = []
-  for (const [topicId, list] of partitions) {
-    for (const partition of list)
-      found.push(committedOffsetResult(topicId, partition, group.offsets.get(topicId, partition)))
-  }
-  return found
+  return [...partitions].flatMap(([topicId, list]) =>
+    list.map((partition) => committedOffsetResult(topicId, partition, group.offsets.get(topicId, partition))),
+  )
 }
 
 /** All committed offsets, sorted by topic id and partition. */

@@ -8,6 +8,7 @@ import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
 import type { CurrentAssignmentValue, GroupRecord, OffsetValue } from './group-records.ts'
 import type { GroupConfig } from './group-types.ts'
+import { type Member } from './member.ts'
 import type { TopicCatalog } from './topic-catalog.ts'
 import type { TopicPatterns } from './topic-patterns.ts'
 
@@ -51,6 +52,14 @@ export class PendingRecords {
 
   putCurrentAssignment(memberId: string, value: CurrentAssignmentValue): void {
     this.put({ type: 'current', groupId: this.group.groupId, memberId, value })
+  }
+
+  /** Removes a member with its target and current assignments. */
+  removeMember({ groupId, memberId, target }: Member): void {
+    const removal = { groupId, memberId, value: null } as const
+    this.put({ type: 'member', ...removal })
+    if (target.size > 0) this.put({ type: 'target', ...removal })
+    this.put({ type: 'current', ...removal })
   }
 
   putOffset(topicId: string, partition: number, value: OffsetValue | null): void {

@@ -223,7 +223,7 @@ function recordOf(key: stratalog.v1.CoordinatorKey, value: Uint8Array | null): C
       type: 'offset',
       groupId: key.offset.groupId,
       ...topicPartitionOf(key.offset),
-      value: value && offsetValue(value),
+      value: value && offsetOf(OffsetMessage.decode(value)),
     }
   }
   if (key.groupSettings) {
@@ -417,10 +417,6 @@ function stagedJobs({ topicId, partition, offsets, stagedAtMs }: stratalog.v1.St
     offsets: offsets.map((offset) => nonNegativeInteger(offset, 'offset')),
     stagedAtMs: nonNegativeInteger(stagedAtMs, 'time'),
   }
-}
-
-function offsetValue(bytes: Uint8Array): OffsetValue {
-  return offsetOf(OffsetMessage.decode(bytes))
 }
 
 function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {

@@ -2,6 +2,7 @@
  * The offset commits and job acknowledgements that open transactions have *staged* in a group. They take effect only if
  * their transaction commits. See {@link StagedRecord}.
  */
+import { Listeners } from '../../runtime/listeners.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { StagedOffset, StagedRecord, StagedValue } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -24,7 +25,7 @@ export class StagedOffsets {
    * set is not persisted.
    */
   readonly abandoned: Set<string> = new Set()
-  readonly #changeListeners = new Set<() => void>()
+  readonly #changeListeners = new Listeners()
   #size = 0
   #stateBytes = 0
 
@@ -82,8 +83,7 @@ export class StagedOffsets {
     }
     if (transactions.length === 0) this.#transactionsByProducer.delete(producerId)
     else this.#transactionsByProducer.set(producerId, transactions)
-    if (previous === undefined) return
-    for (const listener of this.#changeListeners) listener()
+    if (previous !== undefined) this.#changeListeners.notify()
   }
 
   *records(): Generator<StagedRecord> {
@@ -128,8 +128,7 @@ export class StagedOffsets {
    * @returns a function that unsubscribes.
    */
   onChange(listener: () => void): () => void {
-    this.#changeListeners.add(listener)
-    return () => this.#changeListeners.delete(listener)
+    return this.#changeListeners.add(listener)
   }
 
   #recordOf(producerId: number, producerEpoch: number, value: StagedValue | null): StagedRecord {

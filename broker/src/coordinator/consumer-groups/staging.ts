@@ -30,7 +30,7 @@ import { type CommitCheck, checkMemberCommit, committedOffsetResult, fetch, shou
 import { PartitionMap } from './partition-map.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { estimatedBytesOf } from './record-bytes.ts'
-import { type StagedOffsets, stagedSinceMs, transactionKey } from './staged-offsets.ts'
+import { stagedSinceMs, transactionKey } from './staged-offsets.ts'
 
 /** The commit time of an offset that is not committed. */
 const NOT_COMMITTED_MS = -1
@@ -123,8 +123,8 @@ export function fetchStable(group: Group, partitions: Assignment | null): readon
   const offsets = fetch(group, partitions)
   if (staged === null) return offsets
   if (partitions !== null)
-    return offsets.map((each) => (isStaged(staged, each) ? unstableOffsetResult(group, each) : each))
-  const stable = offsets.filter((each) => !isStaged(staged, each))
+    return offsets.map((each) => (staged.has(each.topicId, each.partition) ? unstableOffsetResult(group, each) : each))
+  const stable = offsets.filter((each) => !staged.has(each.topicId, each.partition))
   return [
     ...stable,
     ...Array.from(staged.partitions(), ([topicId, partition]) => unstableOffsetResult(group, { topicId, partition })),
@@ -149,10 +149,6 @@ export function listStaged(
 }
 
 type TopicPartition = Pick<CommittedOffset, 'topicId' | 'partition'>
-
-function isStaged(staged: StagedOffsets, { topicId, partition }: TopicPartition): boolean {
-  return staged.has(topicId, partition)
-}
 
 function unstableOffsetResult({ groupId }: Group, { topicId, partition }: TopicPartition): CommittedOffset {
   const text = `group ${groupId} has a pending transactional offset commit for partition ${partition}`

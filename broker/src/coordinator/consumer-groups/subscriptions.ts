@@ -2,6 +2,7 @@
  * Resolves subscriptions to topics. Members with equal subscriptions share one array of topics, because assignors
  * compare these arrays by identity.
  */
+import { sortedIncludes } from './assignment.ts'
 import type { MemberValue } from './group-records.ts'
 import type { Member } from './member.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
@@ -17,16 +18,8 @@ export function resolveSubscriptions(
   const resolved = new Map<Member, readonly TopicSummary[]>()
   for (const member of members) {
     const { topics: names, topicPattern } = member.value
-    let byPattern = byNames.get(names)
-    if (byPattern === undefined) {
-      byPattern = new Map()
-      byNames.set(names, byPattern)
-    }
-    let list = byPattern.get(topicPattern)
-    if (list === undefined) {
-      list = resolve(names, topicPattern, topics, patterns)
-      byPattern.set(topicPattern, list)
-    }
+    const byPattern = byNames.getOrInsertComputed(names, () => new Map())
+    const list = byPattern.getOrInsertComputed(topicPattern, () => resolve(names, topicPattern, topics, patterns))
     resolved.set(member, list)
   }
   return resolved
@@ -57,23 +50,5 @@ function resolve(
 ): readonly TopicSummary[] {
   const matched = pattern === null ? null : patterns.matches(pattern)
   const all = matched === null || matched.size === 0 ? names : sortedNames([...names, ...matched])
-  const list: TopicSummary[] = []
-  for (const name of all) {
-    const topic = topics.byName.get(name)
-    if (topic !== undefined) list.push(topic)
-  }
-  return list
-}
-
-function sortedIncludes(names: readonly string[], name: string): boolean {
-  let low = 0
-  let high = names.length - 1
-  while (low <= high) {
-    const middle = (low + high) >> 1
-    const found = names[middle]!
-    if (found === name) return true
-    if (found < name) low = middle + 1
-    else high = middle - 1
-  }
-  return false
+  return all.map((name) => topics.byName.get(name)).filter((topic) => topic !== undefined)
 }

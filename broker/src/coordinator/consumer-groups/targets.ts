@@ -22,7 +22,8 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
   const { topics } = context
   // Postpone the computation while this broker's topic metadata is older than the metadata of the current targets.
   group.needsTargetUpdate = topics.version < group.value.topicsVersion
-  const assignor = mostRequestedAssignor(requestedAssignors(group), context.config.assignor)
+  const requested = Array.from(group.members.values(), ({ value }) => value.assignor)
+  const assignor = mostRequestedAssignor(requested, context.config.assignor)
   let isChanged = isMembershipChanged
   if (!group.needsTargetUpdate) {
     for (const [member, partitions] of targetsOf(group, assignor, context)) {
@@ -59,8 +60,4 @@ function targetsOf(group: Group, assignor: AssignorName, { topics, patterns }: G
   )
   const targets = ASSIGNORS[assignor](inputs)
   return members.map((member, i) => [member, targets[i]!] as const)
-}
-
-function* requestedAssignors(group: Group): Generator<string | null> {
-  for (const { value } of group.members.values()) yield value.assignor
 }

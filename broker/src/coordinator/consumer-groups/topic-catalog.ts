@@ -2,8 +2,10 @@
  * The cluster's topics as seen by groups, with one catalog per metadata image. Catalogs are immutable and share
  * unchanged topics, so comparing two is cheap.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { sameItems } from './assignment.ts'
 
 export interface TopicSummary {
   readonly name: string
@@ -87,9 +89,5 @@ function samePartitions(left: TopicSummary, right: TopicSummary): boolean {
   if (left.partitionCount !== right.partitionCount) return false
   if (left.racks === right.racks) return true
   if (left.racks === null || right.racks === null) return false
-  return left.racks.every((racks, i) => sameRacks(racks, right.racks![i]!))
-}
-
-function sameRacks(left: readonly string[], right: readonly string[]): boolean {
-  return left.length === right.length && left.every((rack, i) => rack === right[i])
+  return left.racks.every((racks, i) => sameItems(racks, right.racks![i]!))
 }

@@ -28,18 +28,15 @@ import type {
   JoinResponse,
   SyncResponse,
 } from '../classic-groups/classic-types.ts'
-import type { GroupPosition } from '../consumer-groups/group-progress.ts'
 import type { CoordinatorRecord, GroupRecord } from '../consumer-groups/group-records.ts'
 import type { GroupShard } from '../consumer-groups/group-shard.ts'
 import type {
   GroupChange,
-  GroupSummary,
   HeartbeatRequest,
   HeartbeatResponse,
   Result,
   StagedTransactionSummary,
 } from '../consumer-groups/group-types.ts'
-import type { QueuePosition } from '../consumer-groups/queue-positions.ts'
 import { encodeRecord } from '../consumer-groups/record-codec.ts'
 import type { StagedJobRequests } from '../consumer-groups/staged-job-requests.ts'
 import type { TopicCatalog, TopicsDelta } from '../consumer-groups/topic-catalog.ts'
@@ -59,6 +56,10 @@ export interface HeartbeatWait {
   /** Calls `listener` when the client disconnects or cancels the call, or immediately if it already has. */
   readonly onGone: (listener: () => void) => void
 }
+
+type ClassicCommand = (shard: GroupShard, requestId: number, nowMs: number) => Result<null>
+type ShardQuery = 'list' | 'positions'
+type QueueQuery = 'queueGroups' | 'queuePositions' | 'hasStartedOn' | 'routes' | 'finishedRanges' | 'firstOpenOffsets'
 
 /** The result of a command. The response may be sent once `committed` resolves. */
 interface Executed<Response> {
@@ -219,17 +220,13 @@ export class ActiveCoordinator {
         abandoned.committed.catch(() => undefined)
       })
     }
-    const join = (requestId: number): ShardCommand<null> => {
-      return (shard, nowMs) => shard.classic.join(request, requestId, nowMs)
-    }
+    const join: ClassicCommand = (shard, requestId, nowMs) => shard.classic.join(request, requestId, nowMs)
     return this.#runClassicRequest(groupId, join, onWaiting) as Promise<JoinResponse>
   }
 
   /** Handles SyncGroup, and resolves when the group's leader has assigned the partitions. Errors: see {@link run}. */
   sync(request: ClassicSync): Promise<SyncResponse> {
-    const sync = (requestId: number): ShardCommand<null> => {
-      return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
-    }
+    const sync: ClassicCommand = (shard, requestId, nowMs) => shard.classic.sync(request, requestId, nowMs)
     return this.#runClassicRequest(request.groupId, sync, () => undefined) as Promise<SyncResponse>
   }
 
@@ -243,16 +240,8 @@ export class ActiveCoordinator {
     this.#waitingClassicRequests.failAll(error)
   }
 
-  list(): readonly GroupSummary[] {
-    return this.#options.shard.list()
-  }
-
   groupsWithSettings(): readonly string[] {
     return this.#options.shard.queues.groupsWithSettings()
-  }
-
-  positions(): readonly GroupPosition[] {
-    return this.#options.shard.positions()
   }
 
   /** Lists the transactions that have staged offsets or jobs, which take effect only if the transaction commits. */
@@ -270,17 +259,9 @@ export class ActiveCoordinator {
     return this.#options.store
   }
 
-  /** For each queue group of a topic, the offset of its first unfinished job in each partition; see GroupShard. */
-  firstOpenOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return this.#options.shard.firstOpenOffsets(topicId, partitionCount)
-  }
-
-  /**
-   * The positions of queue groups; see GroupShard.
-   * @param nowMs the wall-clock time.
-   */
-  queuePositions(groupId: string | null, nowMs: number): readonly QueuePosition[] {
-    return this.#options.shard.queuePositions(groupId, nowMs)
+  /** Reads the state of the groups, including changes that are not committed yet. Changes must use {@link run}. */
+  get shard(): Pick<GroupShard, ShardQuery | QueueQuery> {
+    return this.#options.shard
   }
 
   /** Returns a group's own settings; null for an invalid group id. */
@@ -296,22 +277,6 @@ export class ActiveCoordinator {
   /** Calls `listener` with the records of each command when they are appended, before they are committed. */
   onCommand(listener: (records: readonly GroupRecord[]) => void): void {
     this.#recordListeners.push(listener)
-  }
-
-  hasStartedOn(groupId: string, topicId: string): boolean {
-    return this.#options.shard.hasStartedOn(groupId, topicId)
-  }
-
-  routes(topicId: string): ReturnType<GroupShard['routes']> {
-    return this.#options.shard.routes(topicId)
-  }
-
-  finishedRanges(topicId: string, partitionCount: number): ReturnType<GroupShard['finishedRanges']> {
-    return this.#options.shard.finishedRanges(topicId, partitionCount)
-  }
-
-  queueGroups(): ReturnType<GroupShard['queueGroups']> {
-    return this.#options.shard.queueGroups()
   }
 
   topicsChanged(delta: TopicsDelta): void {
@@ -440,13 +405,13 @@ export class ActiveCoordinator {
    */
   async #runClassicRequest(
     groupId: string,
-    command: (requestId: number) => ShardCommand<null>,
+    command: ClassicCommand,
     onWaiting: (requestId: number) => void,
   ): Promise<JoinResponse | SyncResponse> {
     this.#checkOverload()
     if (this.#parkingError !== null) throw this.#parkingError
     const { requestId, response } = this.#waitingClassicRequests.add()
-    const { outcome, committed } = this.#execute(groupId, command(requestId))
+    const { outcome, committed } = this.#execute(groupId, (shard, nowMs) => command(shard, requestId, nowMs))
     if (outcome instanceof StratalogError) {
       this.#logRejection(groupId, outcome)
       this.#waitingClassicRequests.respond(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))

@@ -286,7 +286,7 @@ test('an incomplete checkpoint is ignored', async () => {
   assert.ok(position?.begun, 'the begin mark was applied')
   assert.equal(position.neededFrom, 0)
   assert.equal(second.log.localStartOffset, 0)
-  assert.equal(activeCoordinatorOf(second.partition).list().length, groupCount)
+  assert.equal(activeCoordinatorOf(second.partition).shard.list().length, groupCount)
 })
 
 test('an invalid record stops the partition and is reported', async () => {

@@ -147,12 +147,12 @@ export class GroupCoordinator {
   }
 
   list(): GroupSummary[] {
-    return [...this.activeCoordinators()].flatMap((active) => active.list())
+    return [...this.activeCoordinators()].flatMap((active) => active.shard.list())
   }
 
   /** The positions of the groups that this broker coordinates. */
   positions(): GroupPosition[] {
-    return [...this.activeCoordinators()].flatMap((active) => active.positions())
+    return [...this.activeCoordinators()].flatMap((active) => active.shard.positions())
   }
 
   /**
@@ -160,12 +160,12 @@ export class GroupCoordinator {
    * each group that this broker coordinates; see GroupShard.
    */
   firstUnfinishedOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return [...this.activeCoordinators()].flatMap((active) => active.firstOpenOffsets(topicId, partitionCount))
+    return [...this.activeCoordinators()].flatMap((active) => active.shard.firstOpenOffsets(topicId, partitionCount))
   }
 
   /** Whether this broker coordinates the group, and the group has started to consume the topic. */
   hasStartedOn(groupId: string, topicId: string): boolean {
-    return [...this.activeCoordinators()].some((active) => active.hasStartedOn(groupId, topicId))
+    return [...this.activeCoordinators()].some((active) => active.shard.hasStartedOn(groupId, topicId))
   }
 
   /** Partitions whose groups this broker coordinates now. */

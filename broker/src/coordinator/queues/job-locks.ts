@@ -74,8 +74,7 @@ export class JobLocks {
     }
     if (worker !== null) {
       if (!taken.wasHeldWithOthers) markHeldWithOthers(worker)
-      if (!lost.has(worker)) lost.set(worker, [])
-      lost.get(worker)!.push(this.#openJobs.idOf(taken))
+      lost.getOrInsert(worker, []).push(this.#openJobs.idOf(taken))
     }
     this.#transitions.interrupt(taken, 'the lock expired before the worker acknowledged the job')
   }

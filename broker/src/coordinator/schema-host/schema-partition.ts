@@ -1,7 +1,7 @@
 /** The schema registry's partition on this broker. Followers only replicate it; a new leader replays it from the start. */
 import { StratalogError } from '@stratalog/proto'
 import { decodeEntry, RegistryState } from '@stratalog/registry/state'
-import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
+import { type DecodedBatch, type ReplicatedState } from '../../replication/log-follower.ts'
 import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { ActiveRegistry, type ActiveRegistryOptions } from './active-registry.ts'
 
@@ -26,25 +26,12 @@ export class SchemaPartition extends CoordinatorPartition<ActiveRegistry> {
 
   /** @returns a function that stops the replay. */
   #load(load: LoadAttempt<ActiveRegistry>): () => void {
-    const { log, clock, logger, topic } = this.#options
+    const { log, topic } = this.#options
     const loaded = new LoadedRegistry(log.localStartOffset)
-    const listener = {
-      onAdvance: () => undefined,
-      onUnreadable: (err: unknown) => logger.warn({ topic, err }, 'cannot read the schema log; retrying'),
-      onFailed: (error: unknown) => this.fail(error),
-    }
-    const follower = new LogFollower(log, loaded, listener, { clock, intervalMs: 0 })
-    follower.start()
-    follower.whenApplied(log.logEndOffset).then(
-      () => this.#activate(load, loaded),
-      // The load was cancelled, or it failed and `listener.onFailed` has handled the error.
-      () => undefined,
-    )
-    return () => void follower.close()
+    return this.replay(load, loaded, { topic }, () => this.#activate(load, loaded))
   }
 
   #activate(load: LoadAttempt<ActiveRegistry>, { state, appliedEnd }: LoadedRegistry): void {
-    if (!load.isCurrent()) return
     const { epoch } = load
     const onFailed = (error: StratalogError): void => this.onAppendFailed(active, error)
     // Two loads of one epoch that end at the same offset have the same entries in the same order, unless compaction ran

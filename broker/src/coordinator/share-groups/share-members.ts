@@ -8,7 +8,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { checkMemberIds, checkSubscription, TOPIC_NAME_CHARS_MAX } from '../consumer-groups/group-limits.ts'
-import { type GroupConfig, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer-groups/group-types.ts'
+import { EMPTY_SUBSCRIPTION, type GroupConfig, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer-groups/group-types.ts'
 
 export interface ShareHeartbeat {
   readonly groupId: string
@@ -149,16 +149,10 @@ export class ShareMembers {
       return new StratalogError('FENCED_MEMBER_EPOCH', text)
     }
     if (existing === undefined && this.#members.size >= this.#limits.groupSizeMax) {
-      return atCapacity(
-        'group-size',
-        new StratalogError(
-          'GROUP_MAX_SIZE_REACHED',
-          `group ${groupId} has reached its limit of ${this.#members.size} members`,
-        ),
-      )
+      const text = `group ${groupId} has reached its limit of ${this.#members.size} members`
+      return atCapacity('group-size', new StratalogError('GROUP_MAX_SIZE_REACHED', text))
     }
-    const defaults = { topicPattern: '', assignor: '', rebalanceTimeoutMs: 0, sessionTimeoutMs: 0 }
-    const subscription = { ...defaults, topics: topics ?? [], rack: rack ?? '', clientId }
+    const subscription = { ...EMPTY_SUBSCRIPTION, topics: topics ?? [], rack: rack ?? '', clientId }
     return checkMemberIds({ groupId, memberId, instanceId: '' }) ?? checkSubscription(subscription, this.#limits)
   }
 }

@@ -156,11 +156,7 @@ export class ActiveTransactions {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     this.#confirmationRejecters.add(reject)
     this.#options.log.confirmLeadership(resolve)
-    try {
-      await promise
-    } finally {
-      this.#confirmationRejecters.delete(reject)
-    }
+    await promise.finally(() => this.#confirmationRejecters.delete(reject))
   }
 
   #encode(record: TransactionRecord): EncodedRecord {

@@ -75,23 +75,17 @@ export class TransactionCoordinator {
 
   /** The coordinator of a producer id. Throws NOT_COORDINATOR, or the error from `CoordinatorPartition.active`. */
   activeOf(producerId: number): ActiveTransactions {
-    return this.#coordinatorOfPartition(
-      this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount),
-    )
+    return this.activeAt(this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount))
   }
 
   /** The coordinator of a transactional id. Throws the same errors as {@link activeOf}. */
   activeOfTransactionalId(transactionalId: string): ActiveTransactions {
     const count = this.#partitionCount
-    return this.#coordinatorOfPartition(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
+    return this.activeAt(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
   }
 
-  /** The coordinator of one partition of the topic. Throws the same errors as {@link activeOf}. */
-  activeAt(partition: number): ActiveTransactions {
-    return this.#coordinatorOfPartition(partition)
-  }
-
-  #coordinatorOfPartition(partition: number | null): ActiveTransactions {
+  /** Returns the coordinator of a partition; null = the topic does not exist yet. Errors: as {@link activeOf}. */
+  activeAt(partition: number | null): ActiveTransactions {
     const active = this.#hostedPartitions.get(partition ?? -1)?.active
     if (active === undefined) {
       const details = partition === null ? {} : { topic: TRANSACTIONS_TOPIC, partition }
@@ -144,13 +138,11 @@ export class TransactionCoordinator {
   }
 
   async #newProducerIds(partition: number, count: number): Promise<readonly number[]> {
-    const partitionIds = this.#spareIds.get(partition) ?? []
-    this.#spareIds.set(partition, partitionIds)
+    const partitionIds = this.#spareIds.getOrInsert(partition, [])
     while (partitionIds.length < count) {
       const { producerId } = await this.#options.newProducerId()
       const owner = partitionOfProducer(producerId, this.#partitionCount)
-      const ids = this.#spareIds.get(owner) ?? []
-      this.#spareIds.set(owner, ids)
+      const ids = this.#spareIds.getOrInsert(owner, [])
       if (ids.length < SPARE_ID_COUNT_MAX) ids.push(producerId)
     }
     return partitionIds.splice(0, count)

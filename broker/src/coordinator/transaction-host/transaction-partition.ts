@@ -6,7 +6,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
+import { type DecodedBatch, type ReplicatedState } from '../../replication/log-follower.ts'
 import { IN_PROCESS_USER } from '../../runtime/in-process-client.ts'
 import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { decodeTransactionRecord } from '../transactions/transaction-codec.ts'
@@ -45,24 +45,9 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
    * @returns a function that stops the replay.
    */
   #load(load: LoadAttempt<ActiveTransactions>): () => void {
-    const { log, config, clock, logger, topic, partition } = this.#options
+    const { log, config, topic, partition } = this.#options
     const loaded = new LoadedTransactions(config, log.localStartOffset)
-    const listener = {
-      onAdvance: () => undefined,
-      onUnreadable: (err: unknown) =>
-        logger.warn({ topic, partition, err }, 'cannot read the transaction log; retrying'),
-      onFailed: (error: unknown) => this.fail(error),
-    }
-    const follower = new LogFollower(log, loaded, listener, { clock, intervalMs: 0 })
-    follower.start()
-    follower.whenApplied(log.logEndOffset).then(
-      () => {
-        if (load.isCurrent()) this.#activate(load, loaded)
-      },
-      // The load was cancelled, or it failed and `listener.onFailed` has handled the error.
-      () => undefined,
-    )
-    return () => void follower.close()
+    return this.replay(load, loaded, { topic, partition }, () => this.#activate(load, loaded))
   }
 
   #activate(load: LoadAttempt<ActiveTransactions>, { shard, lastWrittenAtMs }: LoadedTransactions): void {

@@ -9,6 +9,7 @@
  * receive any data, because the end request does not list them. The coordinator therefore knows all participants. It
  * enforces the transaction timeout itself, instead of waiting for them to query the outcome.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
 import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
@@ -32,6 +33,7 @@ import type {
   TransactionConfig,
 } from './transaction-requests.ts'
 import type { TransactionId } from './transaction-types.ts'
+import { isSameTransaction } from './transaction-types.ts'
 
 /**
  * An error that is sent only after a committed record has confirmed this broker's leadership; see
@@ -176,8 +178,8 @@ export class RegisteredProducers {
    */
   #statusOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
-    if (isSame(known, alias)) return 'current'
-    if (isSame(known, renewedFrom)) return 'behind'
+    if (isSameTransaction(alias, known)) return 'current'
+    if (isSameTransaction(renewedFrom, known)) return 'behind'
     const reported = this.#find(transactionalId, known)
     if (reported instanceof StratalogError) return 'fenced'
     const { producerEpoch, successorId } = reported.value
@@ -201,7 +203,7 @@ export class RegisteredProducers {
     const areEpochsExhausted = this.#decisions.isExhausted(producer)
     const nextEpoch = areEpochsExhausted ? value.producerEpoch : value.producerEpoch + 1
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
-    const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
+    const renewedFrom = known !== null && isSameTransaction(value.registration!.alias, known) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
     // `abandonedEpoch` marks the last transaction that was aborted without its producer's request. It is cleared,
     // because no participant will query the transaction that ends here, and the next transaction is not aborted.
@@ -209,10 +211,6 @@ export class RegisteredProducers {
     if (!areEpochsExhausted) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }
   }
-}
-
-function isSame({ producerId, producerEpoch }: TransactionId, other: TransactionId | null): boolean {
-  return other !== null && producerId === other.producerId && producerEpoch === other.producerEpoch
 }
 
 function summaryOf(producer: RegisteredProducer, nowMs: number): RegisteredSummary {

@@ -85,10 +85,10 @@ export class DoneJobs {
       isComplete: coordinator.loadingPartitions().length === 0,
       partitions: coordinator.activePartitions(),
       finished: [...coordinator.activeCoordinators()].flatMap((active) =>
-        active.finishedRanges(topicId, partitionCount),
+        active.shard.finishedRanges(topicId, partitionCount),
       ),
       routes: [...coordinator.activeCoordinators()]
-        .flatMap((active) => active.routes(topicId))
+        .flatMap((active) => active.shard.routes(topicId))
         .map(({ groupId, controls }) => [groupId, encodeRoute(controls)] as const),
     }))
     requests.serve(QUEUE_PROGRESS, ({ topicId, partition, endOffset, openCount }) => {

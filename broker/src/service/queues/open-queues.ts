@@ -51,7 +51,7 @@ export class OpenQueues {
       const queue = this.find(active, record.groupId, record.topicId)
       // Deleting a group also deletes its controls. Ignore that change, or the group would receive the jobs that its
       // controls held back.
-      if (active.hasStartedOn(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
+      if (active.shard.hasStartedOn(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
     }
   }
 }

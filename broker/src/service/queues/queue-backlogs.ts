@@ -52,7 +52,7 @@ export class QueueBacklogs {
     )
     requests.serve(CONSUMED_TOPICS, () => {
       const positions = [...coordinator.activeCoordinators()].flatMap((active) =>
-        active.queuePositions(null, clock.nowMs()),
+        active.shard.queuePositions(null, clock.nowMs()),
       )
       return [...new Set(positions.map(({ topic }) => topic.name))]
     })
@@ -104,7 +104,7 @@ export class QueueBacklogs {
   #positions(active: ActiveCoordinator, groupId: string | null): GroupOnQueue[] {
     const { openQueues, shareMemberCount, clock } = this.#options
     const counted = new Set<string>()
-    return active.queuePositions(groupId, clock.nowMs()).map((stored) => {
+    return active.shard.queuePositions(groupId, clock.nowMs()).map((stored) => {
       const live = openQueues.find(active, stored.groupId, stored.topic.topicId)?.snapshot()
       const memberCount = shareMemberCount(stored.groupId)
       // The members of a share group are counted once, although they work on all of its topics.

@@ -79,7 +79,7 @@ export class QueueExpiry {
     if (names.size === 0) return
     for (const queue of names.values()) this.check({ queue, groupId: queue })
     for (const active of coordinator.activeCoordinators()) {
-      for (const { groupId, topicId } of active.queueGroups()) {
+      for (const { groupId, topicId } of active.shard.queueGroups()) {
         const queue = names.get(topicId)
         if (queue !== undefined) this.check({ queue, groupId })
       }

@@ -384,7 +384,7 @@ export class QueueHost {
     const { coordinator, image, doneJobs, warn } = this.#options
     for (const active of [...coordinator.activeCoordinators()].filter((each) => !this.#sweptTerms.has(each))) {
       this.#sweptTerms.add(active)
-      for (const { groupId, topicId } of [...active.queueGroups()]) {
+      for (const { groupId, topicId } of [...active.shard.queueGroups()]) {
         const topic = image().topicsById.get(topicId)
         if (topic === undefined || this.#hosted.has(`${groupId}/${topicId}`) || !this.#deletesFinishedJobs(topic))
           continue

@@ -64,7 +64,12 @@ export const SCHEMA_MUTANTS: readonly Mutant[] = [
     'this.#commands.run(() => this.#apply(command))',
     'this.#apply(command)',
   ),
-  mutant('serves-before-the-log-is-loaded', PARTITION, 'whenApplied(log.logEndOffset)', 'whenApplied(0)'),
+  mutant(
+    'serves-before-the-log-is-loaded',
+    'coordinator/coordinator-partition.ts',
+    'whenApplied(log.logEndOffset)',
+    "whenApplied(this.#coordinatorType === 'schema' ? 0 : log.logEndOffset)",
+  ),
   mutant(
     'loads-without-tombstones',
     PARTITION,

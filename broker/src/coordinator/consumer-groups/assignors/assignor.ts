@@ -30,30 +30,19 @@ export interface SubscribedTopic {
 /** All topics with subscribers, sorted by name. */
 export function subscribedTopics(members: readonly AssignorMember[]): readonly SubscribedTopic[] {
   // Group the members into classes with equal subscriptions. Each class maps its topics to its members' indexes.
-  const classes = new Map<readonly TopicSummary[], number[]>()
-  for (const [i, { topics }] of members.entries()) {
-    const memberIndexes = classes.get(topics)
-    if (memberIndexes === undefined) classes.set(topics, [i])
-    else memberIndexes.push(i)
-  }
+  const classes = Map.groupBy(members.keys(), (i) => members[i]!.topics)
   const classEntries = [...classes]
   if (classEntries.length === 1)
     return classEntries[0]![0].map((topic) => ({ topic, subscribers: classEntries[0]![1] }))
   const classIndexesByTopic = new Map<TopicSummary, number[]>()
   for (const [c, [topics]] of classEntries.entries()) {
-    for (const topic of topics) {
-      const classIndexes = classIndexesByTopic.get(topic)
-      if (classIndexes === undefined) classIndexesByTopic.set(topic, [c])
-      else classIndexes.push(c)
-    }
+    for (const topic of topics) classIndexesByTopic.getOrInsert(topic, []).push(c)
   }
   const subscribersByClassSet = new Map<string, readonly number[]>()
   const subscribed = [...classIndexesByTopic].map(([topic, classIndexes]) => {
-    const key = classIndexes.join()
-    const subscribers =
-      subscribersByClassSet.get(key) ??
-      classIndexes.flatMap((c) => classEntries[c]![1]).sort((left, right) => left - right)
-    subscribersByClassSet.set(key, subscribers)
+    const subscribers = subscribersByClassSet.getOrInsertComputed(classIndexes.join(), () =>
+      classIndexes.flatMap((c) => classEntries[c]![1]).sort((left, right) => left - right),
+    )
     return { topic, subscribers }
   })
   return subscribed.sort((left, right) => (left.topic.name < right.topic.name ? -1 : 1))

@@ -53,11 +53,10 @@ export class PartitionPlan {
     const topicIndexById = new Map(this.topics.map(({ topic }, topicIndex) => [topic.topicId, topicIndex]))
     const topicIdsBySubscription = new Map<readonly unknown[], ReadonlySet<string>>()
     for (const [i, { previous, topics }] of this.members.entries()) {
-      let ids = topicIdsBySubscription.get(topics)
-      if (ids === undefined) {
-        ids = new Set(topics.map((topic) => topic.topicId))
-        topicIdsBySubscription.set(topics, ids)
-      }
+      const ids = topicIdsBySubscription.getOrInsertComputed(
+        topics,
+        () => new Set(topics.map(({ topicId }) => topicId)),
+      )
       for (const [topicId, partitions] of previous) {
         const topicIndex = topicIndexById.get(topicId)
         if (topicIndex === undefined || !ids.has(topicId)) continue

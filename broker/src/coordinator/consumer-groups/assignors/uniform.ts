@@ -213,11 +213,7 @@ function assignUnowned(plan: PartitionPlan): void {
     const { subscribers } = plan.topics[topicIndex]!
     for (let position = plan.topicStarts[topicIndex]!; position < plan.topicStarts[topicIndex + 1]!; position++) {
       if (plan.owners[position] !== UNASSIGNED) continue
-      let pool = pools.get(subscribers)
-      if (pool === undefined) {
-        pool = new SubscriberPool(plan, subscribers)
-        pools.set(subscribers, pool)
-      }
+      const pool = pools.getOrInsertComputed(subscribers, () => new SubscriberPool(plan, subscribers))
       plan.assign(position, pool.leastLoaded(plan.racksAt(position)))
     }
   }
@@ -230,10 +226,7 @@ function balanceTopic(plan: PartitionPlan, topicIndex: number): boolean {
   if (!isUneven(plan, topicIndex)) return false
   const positionsByOwner = new Map<number, number[]>()
   for (let position = plan.topicStarts[topicIndex]!; position < plan.topicStarts[topicIndex + 1]!; position++) {
-    const owner = owners[position]!
-    const positions = positionsByOwner.get(owner)
-    if (positions === undefined) positionsByOwner.set(owner, [position])
-    else positions.push(position)
+    positionsByOwner.getOrInsert(owners[position]!, []).push(position)
   }
   const mostLoadedHeap = new LoadHeap(loads, positionsByOwner.keys(), -1)
   const leastLoadedHeap = new LoadHeap(loads, subscribers)
@@ -251,9 +244,7 @@ function balanceTopic(plan: PartitionPlan, topicIndex: number): boolean {
     plan.assign(position, to)
     hasMoved = true
     leastLoadedHeap.push(from)
-    const others = positionsByOwner.get(to)
-    if (others === undefined) positionsByOwner.set(to, [position])
-    else others.push(position)
+    positionsByOwner.getOrInsert(to, []).push(position)
     mostLoadedHeap.push(to)
   }
 }
@@ -292,10 +283,7 @@ function heapsByRack({ members, loads }: PartitionPlan, indexes: Iterable<number
   const heaps = new Map<string, LoadHeap>()
   for (const i of indexes) {
     const { rack } = members[i]!
-    if (rack === null) continue
-    const heap = heaps.get(rack)
-    if (heap === undefined) heaps.set(rack, new LoadHeap(loads, [i]))
-    else heap.push(i)
+    if (rack !== null) heaps.getOrInsertComputed(rack, () => new LoadHeap(loads, [])).push(i)
   }
   return heaps
 }
