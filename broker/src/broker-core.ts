@@ -442,13 +442,8 @@ export class BrokerCore {
 
   #newRegistry(): ReplicaRegistry {
     const { topicsDirectory, store } = this.#options
-    const offsetsFile = this.#committedOffsets
-    return new ReplicaRegistry({
-      topicsDirectory,
-      store,
-      context: this.environment,
-      ...(offsetsFile === null ? {} : { committedOffsets: offsetsFile }),
-    })
+    const committedOffsets = this.#committedOffsets ?? undefined
+    return new ReplicaRegistry({ topicsDirectory, store, context: this.environment, committedOffsets })
   }
 
   #newClientServices(): ClientServices {

@@ -68,6 +68,8 @@ import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
 
+type StartedComponents = ClientAddresses & ClientServer & { readonly clusterId: string; readonly core: BrokerCore }
+
 /** Options of {@link Broker.stop}. */
 export interface StopOptions {
   /** Time allowed for in-flight requests. Default: `shutdown.grace.ms`. */
@@ -105,12 +107,8 @@ export class Broker {
 
   private constructor(
     config: BrokerConfig,
-    { address, listeners }: ClientAddresses,
-    clusterId: string,
-    logger: Logger,
-    { server, metrics }: ClientServer,
-    core: BrokerCore,
-    { certificates, removal }: Pick<StartupDependencies, 'certificates' | 'removal'>,
+    { address, listeners, clusterId, server, metrics, core }: StartedComponents,
+    { logger, certificates, removal }: StartupDependencies,
     teardown: Teardown,
   ) {
     this.config = config
@@ -159,9 +157,8 @@ export class Broker {
       createTiering: await loadTiering(settings, dependencies.aroundBucket),
     }
     try {
-      return await startComponents(config, startupDependencies, teardown, (addresses, clusterId, server, core) => {
-        return new Broker(config, addresses, clusterId, logger, server, core, startupDependencies, teardown)
-      })
+      const components = await startComponents(config, startupDependencies, teardown)
+      return new Broker(config, components, startupDependencies, teardown)
     } catch (error) {
       await teardown.run()
       throw error
@@ -275,8 +272,7 @@ async function startComponents(
   config: BrokerConfig,
   dependencies: StartupDependencies,
   teardown: Teardown,
-  createBroker: (addresses: ClientAddresses, clusterId: string, server: ClientServer, core: BrokerCore) => Broker,
-): Promise<Broker> {
+): Promise<StartedComponents> {
   const { settings } = config
   const { logger, clock = SYSTEM_CLOCK, certificates, embedding, consoleDirectory = null } = dependencies
   const startedMs = performance.now()
@@ -339,7 +335,7 @@ async function startComponents(
   if (dependencies.onRecoveryAvailable === undefined) server.startServing()
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
-  return createBroker(addresses, clusterId, clientServer, core)
+  return { ...addresses, ...clientServer, clusterId, core }
 }
 
 function securityNotices(settings: Settings, port: ClientPort): string[] {

@@ -59,8 +59,7 @@ export class BrokerDirectory {
     const addressesById = new Map<number, PeerAddress[]>()
     const add = (id: number, addresses: readonly PeerAddress[]): void => {
       if (id === brokerId || (removedBrokers.has(id) && !brokers.has(id))) return
-      const known = addressesById.get(id) ?? []
-      addressesById.set(id, known)
+      const known = addressesById.getOrInsert(id, [])
       for (const address of addresses) if (!known.some((each) => isSameAddress(each, address))) known.push(address)
     }
     for (const [id, address] of configured) add(id, [address])

@@ -5,7 +5,7 @@
  * It stores the expiry time now and then, so that a restart does not make the broker depend on its own clock.
  */
 
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { formatDuration } from '@stratalog/proto/duration'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { roleOf } from '../metadata/sites.ts'
@@ -17,6 +17,7 @@ import { CoalescedTask } from '../runtime/coalesced-task.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
+import { nullOnError } from './leader-requests.ts'
 import { CLOCK } from './peer-requests.ts'
 
 export interface ClusterClockOptions {
@@ -187,17 +188,12 @@ export class ClusterClock implements Clock {
   /** Returns null if the broker does not respond in time. */
   async #readPeer(brokerId: number): Promise<PeerClock | null> {
     const sentAtMs = this.monotonicMs()
-    try {
-      const { nowMs } = await this.#options.requests.send(brokerId, CLOCK, null)
-      const receivedAtMs = this.monotonicMs()
-      // A pause of this process can keep the timeout from firing first.
-      if (receivedAtMs - sentAtMs > CLOCK.timeoutMs) return null
-      this.#hasReachedPeer = true
-      return { brokerId, originMs: nowMs - receivedAtMs }
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return null
-    }
+    const reading = await nullOnError(this.#options.requests.send(brokerId, CLOCK, null))
+    const receivedAtMs = this.monotonicMs()
+    // A pause of this process can keep the timeout from firing first.
+    if (reading === null || receivedAtMs - sentAtMs > CLOCK.timeoutMs) return null
+    this.#hasReachedPeer = true
+    return { brokerId, originMs: reading.nowMs - receivedAtMs }
   }
 
   #logChanges(): void {

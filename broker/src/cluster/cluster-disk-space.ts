@@ -7,7 +7,7 @@
  * that sends no reports. No reports are sent while all disks have space.
  * BrokerCore owns the instance.
  */
-import { isStratalogError } from '@stratalog/proto'
+
 import type { Peers } from '../peer/peer-network.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
@@ -15,6 +15,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { DISK_SPACE_LEVELS, type DiskSpaceLevel, DiskSpaceMonitor } from '../storage/disk-space.ts'
 import type { DiskSpace, FileSystem } from '../storage/file-system.ts'
+import { nullOnError } from './leader-requests.ts'
 import { DISK_SPACE_REPORT } from './peer-requests.ts'
 
 export interface ClusterDiskSpaceOptions {
@@ -154,10 +155,8 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     const { brokerId, peers, requests, brokerIds } = this.#options
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
-      requests.send(id, DISK_SPACE_REPORT, { level: this.#localMonitor.level }).catch((error: unknown) => {
-        // The peer is down, or its release does not support this request.
-        if (!isStratalogError(error)) throw error
-      })
+      // Fails if the peer is down, or its release does not support this request.
+      void nullOnError(requests.send(id, DISK_SPACE_REPORT, { level: this.#localMonitor.level }))
     }
   }
 

@@ -1,4 +1,5 @@
 /** Joins this broker to its cluster at startup, and serves the requests of other brokers that join. */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -7,8 +8,10 @@ import type { PeerAddress } from '../peer/peer-network.ts'
 import { addressesOf, type ForeignPeer, type PeerIdentity, type PeerRoute } from '../peer/peer-network.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
+import { sleepOn } from '../runtime/clock.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
+import { nullOnError } from './leader-requests.ts'
 import { assertJoinable } from './level-migrator.ts'
 import {
   type PeerRegistrationResponse,
@@ -119,9 +122,7 @@ export class RegistrationClient {
       const [first] = errors
       if (first !== undefined && errors.every(({ code }) => code === 'INCONSISTENT_CLUSTER_ID')) throw first
       if (round % ROUNDS_PER_WARNING === 1) this.#warn(errors)
-      await new Promise<void>((resolve) => {
-        clock.schedule(RETRY_INTERVAL_MS, resolve)
-      })
+      await sleepOn(clock, RETRY_INTERVAL_MS)
     }
   }
 
@@ -333,13 +334,8 @@ export class ClusterJoiner {
   }
 
   /** Queries another controller for its record of this broker. Returns null if it does not respond. */
-  async #queryOwnRecord(address: PeerAddress): Promise<WhoAmIResponse | null> {
-    try {
-      return await this.#context.requests.sendToAddress(address, WHO_AM_I, null)
-    } catch (error) {
-      if (isStratalogError(error)) return null
-      throw error
-    }
+  #queryOwnRecord(address: PeerAddress): Promise<WhoAmIResponse | null> {
+    return nullOnError(this.#context.requests.sendToAddress(address, WHO_AM_I, null))
   }
 
   #addresses(): PeerAddress[] {

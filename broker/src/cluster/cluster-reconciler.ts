@@ -104,7 +104,7 @@ export class ClusterReconciler {
   readonly #context: Context
   readonly #options: ClusterReconcilerOptions
   readonly #limits: BalanceLimits
-  readonly #cancelTimer: () => void
+  readonly close: () => void
   readonly #planning: BackgroundWork
   readonly #surveying: BackgroundWork
   #sites = { activeSite: new SiteBalancing(), standbySite: new SiteBalancing() }
@@ -127,16 +127,12 @@ export class ClusterReconciler {
     this.#limits = options.limits ?? DEFAULT_BALANCE_LIMITS
     this.#planning = new BackgroundWork(context.logger)
     this.#surveying = new BackgroundWork(context.logger)
-    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#tick())
+    this.close = context.clock.every(INTERVAL_MS, () => this.#tick())
   }
 
   /** As of the last plan; none unless this broker is the active controller. */
   get differences(): readonly Difference[] {
     return this.#plan?.differences ?? []
-  }
-
-  close(): void {
-    this.#cancelTimer()
   }
 
   #tick(): void {

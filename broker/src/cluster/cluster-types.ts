@@ -154,7 +154,9 @@ export interface StandbyStatus extends ReplicaStatus, StandbyLag {}
  * - `damaged`: a replica is corrupt.
  * - `disk-full`: the leader's disk is full.
  */
-export type PartitionProblemKind = 'leaderless' | 'under-replicated' | 'damaged' | 'disk-full'
+export type PartitionProblemKind = (typeof PARTITION_PROBLEM_KINDS)[number]
+
+export const PARTITION_PROBLEM_KINDS = ['leaderless', 'under-replicated', 'damaged', 'disk-full'] as const
 
 export interface PartitionStatus extends PartitionLeader {
   readonly topic: string

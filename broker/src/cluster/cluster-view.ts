@@ -87,15 +87,15 @@ export class ClusterView implements PartitionLeaders {
     this.leaderRequests = new LeaderRequests(context, this)
     this.inSyncReplicas = new InSyncReplicas(context, (brokerId) => this.#isUp(brokerId))
     const { requests, registry, image } = context
-    requests.serve(BROKER_REPORT, () => {
-      return buildBrokerReport(
+    requests.serve(BROKER_REPORT, () =>
+      buildBrokerReport(
         registry,
         this.replicaProblems(),
         options.process(),
         options.hostProblems(),
         this.#lostBrokers.all(),
-      )
-    })
+      ),
+    )
     requests.serve(LED_PARTITIONS, ({ topics }) => {
       return ledPartitionStatuses(registry, image(), topics === null ? {} : { topics: new Set(topics) })
     })

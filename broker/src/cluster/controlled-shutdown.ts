@@ -2,8 +2,10 @@
  * Transfers a broker's leaderships before it stops, so that clients find the next leader without waiting for an
  * election.
  */
+
 import type { Partition } from '../partition/partition.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
+import { sleepOn } from '../runtime/clock.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
 
@@ -53,9 +55,5 @@ export async function transferAllLeaderships(
     }
     return count === 0
   }
-  while (!startTransfers() && clock.monotonicMs() < deadlineMs) {
-    await new Promise<void>((resolve) => {
-      clock.schedule(CHECK_INTERVAL_MS, resolve)
-    })
-  }
+  while (!startTransfers() && clock.monotonicMs() < deadlineMs) await sleepOn(clock, CHECK_INTERVAL_MS)
 }

@@ -6,7 +6,6 @@
  * a new leader resumes where the previous one stopped.
  */
 
-import { isStratalogError } from '@stratalog/proto'
 import { formatHostPort } from '../config/host-port.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { BOOTSTRAP_WAIT_MS, initialFeatureLevel } from '../controller/feature-decisions.ts'
@@ -17,6 +16,7 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 import { replicaOfNode } from '../replication/raft-ids.ts'
 import { BackgroundWork } from './background-work.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { nullOnError } from './leader-requests.ts'
 import { METADATA_GENERATION } from './recovery/peer-requests.ts'
 
 export interface ControllerDutiesOptions {
@@ -49,7 +49,7 @@ type Context = Pick<BrokerContext, 'clock' | 'logger' | 'requests'>
 export class ControllerDuties {
   readonly #context: Context
   readonly #options: ControllerDutiesOptions
-  readonly #cancelTimer: () => void
+  readonly close: () => void
   /** When this broker first tried to write the cluster's first records. */
   #firstBootstrapAttemptMs: number | null = null
   /**
@@ -66,16 +66,12 @@ export class ControllerDuties {
     this.#context = context
     this.#options = options
     this.#work = new BackgroundWork(context.logger)
-    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#runRound())
+    this.close = context.clock.every(INTERVAL_MS, () => this.#runRound())
   }
 
   /** The committed voters of the metadata log; undefined while its members are changing. */
   get quorum(): readonly ReplicaId[] | undefined {
     return this.#isQuorumReconciled ? this.#options.metadataReplica().members().voters.map(replicaOfNode) : undefined
-  }
-
-  close(): void {
-    this.#cancelTimer()
   }
 
   /**
@@ -147,9 +143,7 @@ export class ControllerDuties {
       const { brokerId, generation } = replicaOfNode(nodeId)
       if (isLive || generation === 0) continue
       if (generation !== controller.image.brokers.get(brokerId)?.metadataGeneration) continue
-      this.#context.requests.send(brokerId, METADATA_GENERATION, generation).catch((error: unknown) => {
-        if (!isStratalogError(error)) throw error
-      })
+      void nullOnError(this.#context.requests.send(brokerId, METADATA_GENERATION, generation))
     }
   }
 }

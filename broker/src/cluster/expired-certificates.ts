@@ -7,8 +7,9 @@
  * The broker reports its state to all others once per second, until it has a valid certificate again. A broker without
  * a recent report counts as valid; it may also run a release that sends no reports.
  */
-import { isStratalogError } from '@stratalog/proto'
+
 import type { BrokerContext } from './broker-context.ts'
+import { nullOnError } from './leader-requests.ts'
 import { CERTIFICATE_EXPIRED } from './peer-requests.ts'
 
 const CHECK_INTERVAL_MS = 1000
@@ -61,12 +62,8 @@ export class ExpiredCertificates {
 
   #sendReports(): void {
     const { brokerId, image, requests } = this.#context
-    for (const id of image().brokers.keys()) {
-      if (id === brokerId) continue
-      requests.send(id, CERTIFICATE_EXPIRED, null).catch((error: unknown) => {
-        // The peer is down, or its release does not support this request.
-        if (!isStratalogError(error)) throw error
-      })
-    }
+    // A request fails if the peer is down, or its release does not support it.
+    for (const id of image().brokers.keys())
+      if (id !== brokerId) void nullOnError(requests.send(id, CERTIFICATE_EXPIRED, null))
   }
 }

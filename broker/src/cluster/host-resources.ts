@@ -2,7 +2,7 @@
  * Monitors the host resources that a broker can run out of: disk space, file handles and memory. During a shortage
  * it retries file operations, frees disk space and cached files, and reports a health problem.
  */
-import type { FileSystem, Shortage } from '../storage/file-system.ts'
+import type { Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
 import type { HostProblems } from './broker-report.ts'
 import { ClusterDiskSpace, type ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
@@ -22,11 +22,10 @@ const SHORTAGE_MESSAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
 
 export class HostResources {
   /** The file system, wrapped so that it retries operations during a shortage. */
-  readonly files: FileSystem
+  readonly files: RetryingFileSystem
   /** Tracks the free disk space of this broker and of the others. */
   readonly diskSpace: ClusterDiskSpace
   readonly #options: HostResourcesOptions
-  readonly #retryingFiles: RetryingFileSystem
   readonly #forecast = new DiskForecast()
   readonly #stopSampling: () => void
   #reclaimer: SpaceReclaimer | null = null
@@ -35,7 +34,7 @@ export class HostResources {
   constructor(options: HostResourcesOptions) {
     const { fileSystem, clock, closeIdleFiles, logger } = options
     this.#options = options
-    this.#retryingFiles = new RetryingFileSystem({
+    this.files = new RetryingFileSystem({
       fileSystem,
       clock,
       closeUnusedFiles: closeIdleFiles,
@@ -45,7 +44,6 @@ export class HostResources {
         else logger.error({ err }, this.#shortageMessage)
       },
     })
-    this.files = this.#retryingFiles
     this.diskSpace = new ClusterDiskSpace(options)
     this.#stopSampling = clock.every(SAMPLE_INTERVAL_MS, () => {
       const { space } = this.diskSpace
@@ -86,7 +84,7 @@ export class HostResources {
 
   /** Makes opening a file fail immediately if no handle is free, so that a shutdown cannot wait indefinitely. */
   stopRetrying(): void {
-    this.#retryingFiles.close()
+    this.files.close()
   }
 
   async stop(): Promise<void> {

@@ -44,8 +44,11 @@ export class InSyncReplicas {
   async refresh(): Promise<void> {
     const { image, clock } = this.#context
     const refreshes = brokersWith(image(), 'active', 'switching').map(({ brokerId }) => {
-      const report = this.#reports.get(brokerId) ?? { lagging: new Map(), expiresAtMs: 0, refreshed: Promise.resolve() }
-      this.#reports.set(brokerId, report)
+      const report = this.#reports.getOrInsert(brokerId, {
+        lagging: new Map(),
+        expiresAtMs: 0,
+        refreshed: Promise.resolve(),
+      })
       if (clock.monotonicMs() >= report.expiresAtMs) {
         report.refreshed = waitAtMost(clock, WAIT_MS_MAX, this.#query(brokerId, report))
       }

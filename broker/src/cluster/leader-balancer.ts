@@ -44,7 +44,7 @@ export class LeaderBalancer {
   readonly #context: Context
   readonly #conditions: BrokerConditions
   readonly #ledPartitions: () => Iterable<BalancedPartition>
-  readonly #cancelTimer: () => void
+  readonly close: () => void
   #sinceBalanceMs = 0
 
   /** @param ledPartitions returns the partitions that this broker leads and serves. */
@@ -52,11 +52,7 @@ export class LeaderBalancer {
     this.#context = context
     this.#conditions = conditions
     this.#ledPartitions = ledPartitions
-    this.#cancelTimer = context.clock.every(DRAIN_INTERVAL_MS, () => this.#tick())
-  }
-
-  close(): void {
-    this.#cancelTimer()
+    this.close = context.clock.every(DRAIN_INTERVAL_MS, () => this.#tick())
   }
 
   #tick(): void {

@@ -90,7 +90,7 @@ export class LeaderRequests {
     }
     if (toBrokerId === brokerId) return brokerId
     const others = replica.replicaStates().filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
-    const findOnBroker = (id: number | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
+    const findOnBroker = (id: number | null | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
       states.find(({ nodeId }) => brokerOfNode(nodeId) === id)
     const eligible = others.filter(isEligibleLeader)
     const preferredBrokerId = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]
@@ -99,18 +99,15 @@ export class LeaderRequests {
       toBrokerId === null
         ? (findOnBroker(preferredBrokerId, eligible) ?? eligible[0])
         : findOnBroker(toBrokerId, eligible)
+    if (chosen === undefined && toBrokerId === null)
+      throw this.#error(
+        'ELIGIBLE_LEADERS_NOT_AVAILABLE',
+        partition,
+        'no other replica is alive and caught up with the leader',
+      )
     if (chosen === undefined) {
-      throw toBrokerId === null
-        ? this.#error(
-            'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-            partition,
-            'no other replica is alive and caught up with the leader',
-          )
-        : this.#error(
-            'INELIGIBLE_REPLICA',
-            partition,
-            `broker ${toBrokerId} cannot lead: ${ineligibilityReason(findOnBroker(toBrokerId, others))}`,
-          )
+      const reason = ineligibilityReason(findOnBroker(toBrokerId, others))
+      throw this.#error('INELIGIBLE_REPLICA', partition, `broker ${toBrokerId} cannot lead: ${reason}`)
     }
     if (replica.transferLeadership(chosen.nodeId).kind !== 'started') {
       throw this.#error('LEADER_NOT_AVAILABLE', partition, 'leadership is already being transferred')

@@ -15,6 +15,8 @@ import { LOG_POSITIONS, type LogPosition, type PositionQuery } from './peer-requ
 
 export type { LogPosition, PositionQuery } from './peer-requests.ts'
 
+type Context = Pick<BrokerContext, 'clock' | 'image' | 'registry' | 'requests'>
+
 /** Maximum number of concurrent lookups, each of which may read from disk. */
 const CONCURRENT_READS_MAX = 8
 /** For a batch above this size, the first record's timestamp is used instead of decoding the batch. */
@@ -24,13 +26,10 @@ const DECODED_BYTES_MAX = 1024 * 1024
 export class LogPositions {
   /** Limits concurrent reads across all requests, because each read holds a batch in memory. */
   readonly #readSemaphore = new Semaphore(CONCURRENT_READS_MAX)
-  readonly #context: Pick<BrokerContext, 'clock' | 'image' | 'registry' | 'requests'>
+  readonly #context: Context
   readonly #leaders: Pick<PartitionLeaders, 'leaderOf'>
 
-  constructor(
-    context: Pick<BrokerContext, 'clock' | 'image' | 'registry' | 'requests'>,
-    leaders: Pick<PartitionLeaders, 'leaderOf'>,
-  ) {
+  constructor(context: Context, leaders: Pick<PartitionLeaders, 'leaderOf'>) {
     this.#context = context
     this.#leaders = leaders
     context.requests.serve(LOG_POSITIONS, (queries) => this.#lookUpLocally(queries))
@@ -41,16 +40,14 @@ export class LogPositions {
     const indexesByLeader = new Map<number, number[]>()
     for (const [index, { topicId, partition }] of queries.entries()) {
       const { leaderId } = this.#leaders.leaderOf(topicId, partition)
-      if (leaderId !== null) indexesByLeader.set(leaderId, [...(indexesByLeader.get(leaderId) ?? []), index])
+      if (leaderId !== null) indexesByLeader.getOrInsert(leaderId, []).push(index)
     }
     const results = new Array<LogPosition | null>(queries.length).fill(null)
     await Promise.all(
       [...indexesByLeader].map(async ([leaderId, indexes]) => {
-        const positions = await this.#queryLeader(
-          leaderId,
-          indexes.map((index) => queries[index]!),
-        )
-        for (const [i, index] of indexes.entries()) results[index] = positions[i] ?? null
+        const selected = indexes.map((index) => queries[index]!)
+        const positions = await nullOnError(this.#context.requests.send(leaderId, LOG_POSITIONS, selected))
+        for (const [i, index] of indexes.entries()) results[index] = positions?.[i] ?? null
       }),
     )
     return results
@@ -64,10 +61,6 @@ export class LogPositions {
       return positions.includes(null) ? null : positions
     })
     return positions
-  }
-
-  async #queryLeader(leaderId: number, queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
-    return (await nullOnError(this.#context.requests.send(leaderId, LOG_POSITIONS, queries))) ?? []
   }
 
   async #lookUpLocally(queries: readonly PositionQuery[]): Promise<(LogPosition | null)[]> {

@@ -25,6 +25,7 @@ import type {
   ReplicaStatus,
   TopicIdPartition,
 } from './cluster-types.ts'
+import { PARTITION_PROBLEM_KINDS } from './cluster-types.ts'
 
 export interface PeerRegistrationResponse extends RegistrationResponse {
   /**
@@ -83,7 +84,24 @@ const text = v.string()
 const flag = v.boolean()
 const nothing = v.null()
 const partitionFields = { topicId: text, partition: count }
-const addressFields = { host: text, port: count }
+const address = v.object({ host: text, port: count })
+const diskSpaceLevel = v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level)))
+const logPosition = v.object({
+  logStartOffset: count,
+  visibleEnd: count,
+  highWatermark: count,
+  recordTimestampMs: number.nullable(),
+  offsetForTimestamp: count.nullable(),
+  hold: v.object({ transaction: text, ageMs: number }).optional(),
+})
+const logStartQuery = v.object({
+  ...partitionFields,
+  nodeId: count,
+  offset: count,
+  highWatermark: count,
+  retentionMs: number,
+  retentionBytes: number,
+})
 
 /** Registers a starting broker, through any broker that responds. */
 export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationResponse> = {
@@ -97,9 +115,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationRespo
       metadataOffset: count,
       metadataGeneration: count,
       storageLost: flag,
-      peers: list(
-        v.tuple([count, v.object({ ...addressFields, alternatives: list(v.object(addressFields)).optional() })]),
-      ),
+      peers: list(v.tuple([count, address.extend({ alternatives: list(address).optional() })])),
     }),
   ),
 }
@@ -162,32 +178,13 @@ export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (
   kind: 'log-positions',
   timeoutMs: 2000,
   request: jsonBody(list(v.object({ ...partitionFields, offset: number.nullable(), timestampMs: number.nullable() }))),
-  response: jsonBody(
-    list(
-      v
-        .object({
-          logStartOffset: count,
-          visibleEnd: count,
-          highWatermark: count,
-          recordTimestampMs: number.nullable(),
-          offsetForTimestamp: count.nullable(),
-          hold: v.object({ transaction: v.string(), ageMs: number }).optional(),
-        })
-        .nullable(),
-    ),
-  ),
+  response: jsonBody(list(logPosition.nullable())),
 }
 
 const brokerHealth: v.Type<BrokerHealth> = v.object({
   lost: list(v.object({ brokerId: count, sinceMs: number })),
   // The state of the broker's disk space.
-  room: v
-    .object({
-      level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))),
-      sinceMs: number.nullable(),
-      fullAtMs: number.nullable(),
-    })
-    .nullable(),
+  room: v.object({ level: diskSpaceLevel, sinceMs: number.nullable(), fullAtMs: number.nullable() }).nullable(),
   damaged: list(v.object({ topic: text, partition: count, reason: text })),
   damagedCount: count,
   rebuild: text.nullable(),
@@ -231,14 +228,31 @@ const replicaStatus: v.Type<ReplicaStatus> = v.object(replicaFields)
 const lag = number.nullable()
 const standbyStatus = v.object({ ...replicaFields, lagBytes: lag, lagMs: lag })
 const learnerStatus = v.object({ ...replicaFields, lagBytes: lag.optional(), lagMs: lag.optional() })
-const PROBLEMS: ReadonlySet<string> = new Set<PartitionProblemKind>([
-  'leaderless',
-  'under-replicated',
-  'damaged',
-  'disk-full',
-])
+const PROBLEMS: ReadonlySet<string> = new Set(PARTITION_PROBLEM_KINDS)
 const isPartitionProblem = (text: string): text is PartitionProblemKind => PROBLEMS.has(text)
 const leaderFields = { leaderId: number.nullable(), leaderEpoch: number }
+const logStatus = v.object({
+  logStartOffset: number,
+  readableFrom: number,
+  highWatermark: number,
+  visibleEnd: number,
+  logBytes: number,
+  segmentCount: number,
+  recordCount: number,
+  writtenBytesPerSecond: number,
+  tiers: v.object({ localStartOffset: number, remoteEndOffset: number.nullable(), remoteBytes: number }).optional(),
+})
+const partitionStatus = v.object({
+  ...partitionFields,
+  ...leaderFields,
+  topic: text,
+  replicas: list(replicaStatus),
+  standbys: list(standbyStatus).optional(),
+  target: list(number).nullable(),
+  // A later release may report other kinds.
+  problems: v.array(text).map((problems) => problems.filter(isPartitionProblem)),
+  log: logStatus.nullable(),
+})
 
 /** Queries a broker for the status of the partitions that it leads, in the given topics or (null) in all. */
 export const LED_PARTITIONS: PeerRequestType<
@@ -248,35 +262,7 @@ export const LED_PARTITIONS: PeerRequestType<
   kind: 'led-partitions',
   timeoutMs: 1000,
   request: jsonBody(v.object({ topics: list(text).nullable() })),
-  response: jsonBody(
-    list(
-      v.object({
-        ...partitionFields,
-        ...leaderFields,
-        topic: text,
-        replicas: list(replicaStatus),
-        standbys: list(standbyStatus).optional(),
-        target: list(number).nullable(),
-        // A later release may report other kinds.
-        problems: v.array(text).map((problems) => problems.filter(isPartitionProblem)),
-        log: v
-          .object({
-            logStartOffset: number,
-            readableFrom: number,
-            highWatermark: number,
-            visibleEnd: number,
-            logBytes: number,
-            segmentCount: number,
-            recordCount: number,
-            writtenBytesPerSecond: number,
-            tiers: v
-              .object({ localStartOffset: number, remoteEndOffset: number.nullable(), remoteBytes: number })
-              .optional(),
-          })
-          .nullable(),
-      }),
-    ),
-  ),
+  response: jsonBody(list(partitionStatus)),
 }
 
 /** Queries the leader of the metadata log for the status of the log's replicas. */
@@ -301,7 +287,7 @@ export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: numb
 export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel }, null> = {
   kind: 'room',
   timeoutMs: 2000,
-  request: jsonBody(v.object({ level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))) })),
+  request: jsonBody(v.object({ level: diskSpaceLevel })),
   response: jsonBody(nothing),
 }
 
@@ -332,19 +318,7 @@ export type LogStartQuery = TopicIdPartition & LogStart
 export const CHECK_LOG_STARTS: PeerRequestType<readonly LogStartQuery[], readonly LogStartVerdict[]> = {
   kind: 'check-log-starts',
   timeoutMs: 10_000,
-  request: jsonBody(
-    list(
-      v.object({
-        topicId: text,
-        partition: count,
-        nodeId: count,
-        offset: count,
-        highWatermark: count,
-        retentionMs: v.number(),
-        retentionBytes: v.number(),
-      }),
-    ),
-  ),
+  request: jsonBody(list(logStartQuery)),
   response: jsonBody(list(v.union(v.literal('justified'), v.literal('too-late'), v.literal('unknown')))),
 }
 

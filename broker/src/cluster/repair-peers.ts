@@ -1,7 +1,8 @@
 /** Requests intact copies of corrupt batches from other brokers, and serves their requests. */
+
 import { join } from 'node:path'
 import * as v from '@badrap/valita'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
 import { type BatchQuery, type IntactBatches, readIntactBatches } from '../log/repair/batch-source.ts'
 import { wholeNumber } from '../metadata/metadata-codec.ts'
@@ -14,6 +15,7 @@ import { nodeOfReplica } from '../replication/raft-ids.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { nullOnError } from './leader-requests.ts'
 
 /** Limit on the size of a response, unless a single batch is larger. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024
@@ -91,17 +93,12 @@ export class ClusterRepairPeers implements RepairPeers {
     return { brokerIds: [...brokerIds].filter(isOther), majority: isVoter ? quorumOf(replicas.length) : 1 }
   }
 
-  async fetchCopies(
+  fetchCopies(
     brokerId: number,
     partition: RepairedPartition,
     query: BatchQuery | null,
   ): Promise<CopiesResponse | null> {
-    try {
-      return await this.#context().requests.send(brokerId, BATCH_COPIES, { ...partition, query })
-    } catch (error) {
-      if (isStratalogError(error)) return null
-      throw error
-    }
+    return nullOnError(this.#context().requests.send(brokerId, BATCH_COPIES, { ...partition, query }))
   }
 
   async #serve({ query, ...partition }: CopiesRequest): Promise<CopiesResponse> {

@@ -110,9 +110,6 @@ export class ReplicaAssigner implements MetadataSubscriber {
         case 'broker-settings-changed':
         case 'cluster-intent-changed':
           if (changesTopicDefaults(record)) for (const topicId of after.topicsById.keys()) changedTopicIds.add(topicId)
-          break
-        default:
-          break
       }
     }
     for (const topicId of changedTopicIds) {

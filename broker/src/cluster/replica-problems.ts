@@ -50,10 +50,8 @@ export class ReplicaProblems {
   /** Returns at most one problem per replica. Corruption comes first, so that a truncated list never hides it. */
   all(): PartitionProblem[] {
     const problems = new Map<string, PartitionProblem>()
-    for (const problem of [...this.#corruptionProblems(), ...this.#context.registry.problems()]) {
-      const key = `${problem.topic}/${problem.partition}`
-      if (!problems.has(key)) problems.set(key, problem)
-    }
+    for (const problem of [...this.#corruptionProblems(), ...this.#context.registry.problems()])
+      problems.getOrInsert(`${problem.topic}/${problem.partition}`, problem)
     return [...problems.values()]
   }
 

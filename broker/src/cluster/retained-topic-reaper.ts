@@ -21,18 +21,14 @@ export class RetainedTopicReaper {
   readonly #context: Context
   readonly #controller: ControllerClient
   readonly #diskSpace: Pick<ClusterDiskSpace, 'level' | 'measure'>
-  readonly #cancelTimer: () => void
+  readonly close: () => void
   #isRunning = false
 
   constructor(context: Context, controller: ControllerClient, diskSpace: Pick<ClusterDiskSpace, 'level' | 'measure'>) {
     this.#context = context
     this.#controller = controller
     this.#diskSpace = diskSpace
-    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => void this.#run())
-  }
-
-  close(): void {
-    this.#cancelTimer()
+    this.close = context.clock.every(INTERVAL_MS, () => void this.#run())
   }
 
   /** Call when the disk space level or the metadata may have changed, so that space is freed without delay. */

@@ -6,7 +6,7 @@
  * leader transfers its leadership. A short follower is rebuilt as soon as the partition can spare it, and is reported
  * and not caught up until then.
  */
-import { isStratalogError, joinFirst, StratalogError } from '@stratalog/proto'
+import { joinFirst, StratalogError } from '@stratalog/proto'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -78,11 +78,7 @@ export class ShortReplicas {
       const check = this.#currentCheck(replica)
       if (check === null) continue
       if (check.pendingNodes.size === 0) this.#short.delete(replica)
-      for (const node of check.pendingNodes) {
-        const entries = byBroker.get(brokerOfNode(node)) ?? []
-        byBroker.set(brokerOfNode(node), entries)
-        entries.push({ replica, check, node })
-      }
+      for (const node of check.pendingNodes) byBroker.getOrInsert(brokerOfNode(node), []).push({ replica, check, node })
     }
     const requests = [...byBroker].map(async ([brokerId, entries]) => {
       if (this.#busyBrokerIds.has(brokerId)) return
@@ -90,7 +86,7 @@ export class ShortReplicas {
       const queries = entries.map(({ replica: { topicId, partition }, check }) => {
         return { topicId: topicId.toString('hex'), partition, ...check.start }
       })
-      const verdicts = await this.#send(brokerId, queries)
+      const verdicts = await nullOnError(this.#context.requests.send(brokerId, CHECK_LOG_STARTS, queries))
       this.#busyBrokerIds.delete(brokerId)
       for (const [index, { replica, check, node }] of entries.entries()) {
         if (verdicts?.[index] === 'justified') check.pendingNodes.delete(node)
@@ -98,16 +94,6 @@ export class ShortReplicas {
       }
     })
     await Promise.all(requests)
-  }
-
-  /** Returns null if the broker does not respond. */
-  async #send(brokerId: number, queries: readonly LogStartQuery[]): Promise<readonly LogStartVerdict[] | null> {
-    try {
-      return await this.#context.requests.send(brokerId, CHECK_LOG_STARTS, queries)
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return null
-    }
   }
 
   /** Null while there is nothing to check, or no leader. */

@@ -74,23 +74,20 @@ export interface SurveyedHistory extends TopicLocation {
 }
 
 const location = v.object({ clusterId: text, directoryName: text, topicId: text })
+const historySurvey = v.object({
+  endOffset: count,
+  endEpoch: count,
+  writerEpoch: count,
+  lastTimestampMs: v.number(),
+  contradictsLog: v.boolean().optional(),
+})
 
 /** Describes a partition's history in the bucket; null if it has none. Only brokers with a bucket serve it. */
 export const SURVEY_HISTORY: PeerRequestType<SurveyedHistory, HistorySurvey | null> = {
   kind: 'survey-history',
   timeoutMs: 60_000,
   request: jsonBody(location.extend({ partition: count, origin: location.extend({ stamp: text }).optional() })),
-  response: jsonBody(
-    v
-      .object({
-        endOffset: count,
-        endEpoch: count,
-        writerEpoch: count,
-        lastTimestampMs: v.number(),
-        contradictsLog: v.boolean().optional(),
-      })
-      .nullable(),
-  ),
+  response: jsonBody(historySurvey.nullable()),
 }
 
 /** Stops the lost brokers from changing the bucket. The broker that runs a recovery sends it to itself. */

@@ -21,6 +21,7 @@ import { planPromotion } from '../../controller/recovery/site-promotion.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import type { HistorySurveys } from './history-surveys.ts'
 import type { LocalMetadata } from './local-metadata.ts'
@@ -125,8 +126,7 @@ export class RecoveryPlanning {
     const survivorIds = memberIds.filter((id) => surveys.has(id))
     const lostBrokerIds = memberIds.filter((id) => !surveys.has(id))
     const quorum = newController === null ? metadataSurvivors(surveys, this.#context.brokerId) : null
-    const promotion = planPromotion(image, scope.promotedSite, { survivorIds, lostBrokerIds, quorum })
-    if (promotion instanceof StratalogError) throw promotion
+    const promotion = orThrow(planPromotion(image, scope.promotedSite, { survivorIds, lostBrokerIds, quorum }))
     const sites = promotion === null ? image.sites : { active: promotion.site, switch: null }
     const replicas = await survey.partitionReplicas(image, survivorIds, isSelected)
     const ofReplicas = planPartitions({ ...image, sites }, replicas, isSelected)
@@ -206,12 +206,8 @@ function takeoverOf(
 
 function filterOf(image: MetadataImage, { topic: name, partitions }: RecoveryScope): PartitionFilter {
   if (name === null) return () => true
-  const topic = findTopic(image, name)
-  if (topic instanceof StratalogError) throw topic
-  for (const partition of partitions) {
-    const found = findPartition(topic, partition)
-    if (found instanceof StratalogError) throw found
-  }
+  const topic = orThrow(findTopic(image, name))
+  for (const partition of partitions) orThrow(findPartition(topic, partition))
   return (other, partition) => other === name && (partitions.length === 0 || partitions.includes(partition))
 }
 
