@@ -3,7 +3,7 @@
  * that compacted topics can be tiered.
  */
 
-import { StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { PartitionConfig } from './partition-config.ts'
 import { isCompacted } from './partition-config.ts'
 import { invalidConfig } from './value-type.ts'

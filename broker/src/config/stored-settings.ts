@@ -1,6 +1,6 @@
 /** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
 
-import { nearestName, StratalogError } from '@stratalog/proto'
+import { nearestName, type StratalogError } from '@stratalog/proto'
 import { fromStoredSettingName, toStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { DERIVED_SETTINGS, kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'

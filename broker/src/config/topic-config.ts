@@ -1,6 +1,6 @@
 /** Validates, describes and resolves topic configs. Values are stored as text in the normal form of their type. */
 
-import { nearestName, StratalogError } from '@stratalog/proto'
+import { nearestName, type StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
 import { parseLong } from './kafka-values.ts'

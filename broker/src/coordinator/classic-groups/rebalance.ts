@@ -1,7 +1,7 @@
 /**
  * The rebalance of a classic group: members join, the leader assigns partitions, and members fetch their assignments.
  */
-import { type StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'

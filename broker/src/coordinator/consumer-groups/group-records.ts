@@ -11,7 +11,7 @@
 
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
-import { type TransactionId } from '../transactions/transaction-types.ts'
+import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 
 export interface GroupValue {

@@ -8,7 +8,7 @@ import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
 import type { CurrentAssignmentValue, GroupRecord, OffsetValue } from './group-records.ts'
 import type { GroupConfig } from './group-types.ts'
-import { type Member } from './member.ts'
+import type { Member } from './member.ts'
 import type { TopicCatalog } from './topic-catalog.ts'
 import type { TopicPatterns } from './topic-patterns.ts'
 

@@ -1,7 +1,7 @@
 /** The schema registry's partition on this broker. Followers only replicate it; a new leader replays it from the start. */
 import { StratalogError } from '@stratalog/proto'
 import { decodeEntry, RegistryState } from '@stratalog/registry/state'
-import { type DecodedBatch, type ReplicatedState } from '../../replication/log-follower.ts'
+import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
 import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { ActiveRegistry, type ActiveRegistryOptions } from './active-registry.ts'
 

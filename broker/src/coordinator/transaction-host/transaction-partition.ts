@@ -6,7 +6,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { type DecodedBatch, type ReplicatedState } from '../../replication/log-follower.ts'
+import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
 import { IN_PROCESS_USER } from '../../runtime/in-process-client.ts'
 import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { decodeTransactionRecord } from '../transactions/transaction-codec.ts'
