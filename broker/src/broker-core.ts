@@ -43,6 +43,7 @@ import { reported } from './runtime/reported-problem.ts'
 import { StartupError } from './runtime/startup-error.ts'
 import { Teardown } from './runtime/teardown.ts'
 import { aclNotices } from './security/acl-notices.ts'
+import { auditChanges } from './service/audited-changes.ts'
 import { ClientServices } from './service/client-services.ts'
 import type { GroupApi } from './service/groups/group-api.ts'
 import { skippedIdCountAtStart } from './service/schemas/schema-options.ts'
@@ -132,6 +133,7 @@ export class BrokerCore {
     options.dynamicSettings?.follow(() => this.image)
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClientServices()
+    auditChanges(this.clients)
     options.dynamicSettings?.onChange(() => this.clients.login.reauthorizer.recheck())
     this.groups = this.clients.groups
   }

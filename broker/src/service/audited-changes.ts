@@ -3,54 +3,17 @@
  * entry for every request that changes something other than records, jobs or a member's own state.
  * Users, ACLs and quotas are in security-changes.ts, and schemas in schema-services.ts.
  */
+
 import type { AuditLog } from '../security/audit-log.ts'
 import { auditMethods } from '../security/audited-methods.ts'
-import type { BackupApi } from './backup/backup-api.ts'
-import type { BucketApi } from './bucket/bucket-api.ts'
-import type { BalanceApi } from './cluster/balance-api.ts'
-import type { ClusterApi } from './cluster/cluster-api.ts'
-import type { ConfigApi } from './cluster/config-api.ts'
-import type { ReplicaApi } from './cluster/replica-api.ts'
-import type { GroupApi } from './groups/group-api.ts'
-import type { RestoreApi } from './produce/restore-api.ts'
-import type { JobApi } from './queues/job-api.ts'
-import type { QueueAdminServices } from './queues/queue-admin-services.ts'
-import type { QueueApi } from './queues/queue-api.ts'
-import type { RedriveApi } from './queues/redrive-api.ts'
-import type { RecoveryServices } from './recovery/recovery-services.ts'
-import type { ShareApi } from './share-groups/share-api.ts'
-import type { DeletedTopicApi } from './topics/deleted-topic-api.ts'
-import type { ForkApi } from './topics/fork-api.ts'
-import type { TopicApi } from './topics/topic-api.ts'
-import type { TransactionServices } from './transactions/transaction-services.ts'
+import type { ClientServices } from './client-services.ts'
 
-interface AuditedServices {
-  readonly topics: TopicApi
-  readonly deletedTopics: DeletedTopicApi
-  readonly forks: ForkApi
-  readonly cluster: ClusterApi
-  readonly balance: BalanceApi
-  readonly bucket: BucketApi
-  readonly configs: ConfigApi
-  readonly replicas: ReplicaApi
-  readonly recovery: RecoveryServices
-  readonly transactions: TransactionServices
-  readonly groups: GroupApi
-  readonly shares: ShareApi
-  readonly queues: QueueApi
-  readonly jobs: JobApi
-  readonly redrives: RedriveApi
-  readonly queueAdmin: QueueAdminServices
-  readonly backup: BackupApi
-  readonly restore: RestoreApi
-}
-
-export function auditChanges(audit: AuditLog, services: AuditedServices): void {
+export function auditChanges(services: ClientServices): void {
   for (const auditPart of [auditTopics, auditPartitions, auditCluster, auditGroups, auditQueues, auditRestores])
-    auditPart(audit, services)
+    auditPart(services.audit, services)
 }
 
-function auditTopics(audit: AuditLog, { topics, deletedTopics, forks }: AuditedServices): void {
+function auditTopics(audit: AuditLog, { topics, deletedTopics, forks }: ClientServices): void {
   auditMethods(audit, topics, {
     create: ({ name, partitionCount, replicationFactor, configs, validateOnly }) => {
       return { change: 'topic-created', topic: name, partitionCount, replicationFactor, set: configs, validateOnly }
@@ -79,7 +42,7 @@ function auditTopics(audit: AuditLog, { topics, deletedTopics, forks }: AuditedS
   })
 }
 
-function auditPartitions(audit: AuditLog, { cluster, replicas, bucket, transactions }: AuditedServices): void {
+function auditPartitions(audit: AuditLog, { cluster, replicas, bucket, transactions }: ClientServices): void {
   auditMethods(audit, cluster, {
     movePartition: ({ topic, partition, replicas: brokerIds, validateOnly }) => {
       return { change: 'move-started', topic, partition, replicas: brokerIds, validateOnly }
@@ -99,7 +62,7 @@ function auditPartitions(audit: AuditLog, { cluster, replicas, bucket, transacti
   })
 }
 
-function auditCluster(audit: AuditLog, { cluster, configs, balance, recovery }: AuditedServices): void {
+function auditCluster(audit: AuditLog, { cluster, configs, balance, recovery }: ClientServices): void {
   auditMethods(audit, cluster, {
     drain: ({ brokerId, undo, force, validateOnly }) => {
       return { change: undo ? 'drain-ended' : 'drain-started', broker: brokerId, force, validateOnly }
@@ -122,7 +85,7 @@ function auditCluster(audit: AuditLog, { cluster, configs, balance, recovery }: 
   auditMethods(audit, recovery.api, { run: (scope, planId) => ({ change: 'recovery-run', scope, planId }) })
 }
 
-function auditGroups(audit: AuditLog, { groups, shares, configs }: AuditedServices): void {
+function auditGroups(audit: AuditLog, { groups, shares, configs }: ClientServices): void {
   const names = (topics: readonly { readonly name: string }[]): string[] => topics.map(({ name }) => name)
   const selection = (topics: readonly { readonly topic: string; readonly partitions: unknown }[] | null) =>
     topics?.map(({ topic, partitions }) => ({ topic, partitions }))
@@ -157,7 +120,7 @@ function auditGroups(audit: AuditLog, { groups, shares, configs }: AuditedServic
   })
 }
 
-function auditQueues(audit: AuditLog, { queues, jobs, redrives, queueAdmin }: AuditedServices): void {
+function auditQueues(audit: AuditLog, { queues, jobs, redrives, queueAdmin }: ClientServices): void {
   auditMethods(audit, queues, { purge: (queue, group) => ({ change: 'queue-purged', queue, group: group || queue }) })
   auditMethods(audit, jobs, {
     remove: ({ queue, group, id }) => ({ change: 'job-removed', queue, group: group || queue, id }),
@@ -177,7 +140,7 @@ function auditQueues(audit: AuditLog, { queues, jobs, redrives, queueAdmin }: Au
   })
 }
 
-function auditRestores(audit: AuditLog, { backup, restore }: AuditedServices): void {
+function auditRestores(audit: AuditLog, { backup, restore }: ClientServices): void {
   auditMethods(audit, backup, {
     importGroupState: ({ groupId }) => ({ change: 'group-restored', group: groupId, isRepeated: true }),
     importDelayedJobs: ({ queue }) => ({ change: 'delayed-jobs-restored', queue, isRepeated: true }),

@@ -5,7 +5,6 @@ import { LogPositions } from '../cluster/log-positions.ts'
 import { createErrorConverter } from '../runtime/client-error.ts'
 import { AccessControl } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
-import { auditChanges } from './audited-changes.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { BucketApi } from './bucket/bucket-api.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
@@ -72,6 +71,7 @@ export class ClientServices {
   readonly consoleSessions: ConsoleSessions
   /** Authorization. */
   readonly access: AccessControl
+  readonly audit: AuditLog
   /** Rate limits. */
   readonly quotas: Quotas
   /** Adds the leader's id and address to errors about partitions that another broker leads. */
@@ -126,6 +126,7 @@ export class ClientServices {
     const onHost = { ...broker, clock: options.hostClock }
     const { settings, requests } = options
     this.access = broker.access
+    this.audit = broker.audit
     this.quotas = broker.quotas
     this.errors = broker.errors
     this.addresses = broker.addresses
@@ -184,7 +185,6 @@ export class ClientServices {
     this.topicSettings = new TopicSettings({ ...withStatistics, bucket: this.bucket })
     this.partitionList = new PartitionList({ ...withStatistics, clusterApi: this.cluster })
     this.history = new HistoryServices({ ...broker, groups: progress, statistics: this.statistics.local })
-    auditChanges(broker.audit, this)
   }
 
   #assertStarted(): void {

@@ -21,7 +21,7 @@ import { invalidField } from '../../service/invalid-field.ts'
 import type { DeletedTopicApi } from '../../service/topics/deleted-topic-api.ts'
 import type { ForkApi } from '../../service/topics/fork-api.ts'
 import type { TopicApi } from '../../service/topics/topic-api.ts'
-import { brokerMessage, topicMessage } from './description-messages.ts'
+import { brokerMessage, topicMessage, withErrorDetail } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
@@ -207,17 +207,10 @@ function bindBalance(server: GrpcServer, balance: BalanceApi): void {
     return balanceMessage(await balance.describe(context, withPlan))
   })
   server.unary(AdminService.changeBalance, async ({ action }, context) => {
-    switch (action) {
-      case BalanceAction.BALANCE_ACTION_START:
-        await balance.start(context)
-        return {}
-      case BalanceAction.BALANCE_ACTION_PAUSE:
-      case BalanceAction.BALANCE_ACTION_RESUME:
-        await balance.setPaused(context, action === BalanceAction.BALANCE_ACTION_PAUSE)
-        return {}
-      default:
-        throw invalidField('action', `action is ${action}; it must be 1 to start, 2 to pause or 3 to resume`)
-    }
+    if (action === BalanceAction.BALANCE_ACTION_START) await balance.start(context)
+    else if (action === BalanceAction.BALANCE_ACTION_PAUSE) await balance.setPaused(context, true)
+    else if (action === BalanceAction.BALANCE_ACTION_RESUME) await balance.setPaused(context, false)
+    else throw invalidField('action', `action is ${action}; it must be 1 to start, 2 to pause or 3 to resume`)
   })
 }
 
@@ -240,11 +233,7 @@ function balanceMessage(description: BalanceDescription): stratalog.v1.DescribeB
 
 function bindBucket(server: GrpcServer, bucket: BucketApi): void {
   server.unary(AdminService.checkBucket, async (_, context) => ({
-    brokers: (await bucket.check(context)).map(({ brokerId, url, error }) => ({
-      brokerId,
-      url: url ?? '',
-      error: error && toErrorDetail(error),
-    })),
+    brokers: (await bucket.check(context)).map((each) => ({ ...withErrorDetail(each), url: each.url ?? '' })),
   }))
   server.unary(AdminService.describeBucket, async ({ topic }, context) => {
     const { partitions, brokers } = await bucket.describe(context, topic || null)

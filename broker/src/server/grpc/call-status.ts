@@ -5,6 +5,7 @@
  * and report a size error instead of the real one beyond that. Above 64 KiB, nghttp2 closes the connection with all its
  * calls. Texts are therefore truncated until the encoded trailers fit.
  */
+
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import {
   ERRORS,
@@ -14,6 +15,7 @@ import {
   StratalogError,
   toErrorDetail,
 } from '@stratalog/proto'
+import { restating } from '../../service/error-options.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 
 /** Limit for message and details together. The rest of the 8 KiB is for their header names and other headers. */
@@ -46,15 +48,16 @@ function trailerBytes(message: string, binaryDetails: Buffer): number {
 
 /** Replaces the leader address in an error with that leader's address on the listener that the client uses. */
 export function errorForClient({ listener }: ClientConnection, error: StratalogError): StratalogError {
-  const { leader, code, message, topic, partition, hint, metadata } = error
+  const { leader, code, message } = error
   const address = leader?.leaderId == null ? null : listener.addressOf(leader.leaderId)
   if (leader === null || address === null) return error
   return StratalogError.withoutStack(code, message, {
-    cause: error,
-    hint,
-    metadata,
-    ...(topic === null ? {} : { topic }),
-    ...(partition === null ? {} : { partition }),
+    ...restating(error),
     leader: { ...leader, host: address.host, port: address.port },
   })
+}
+
+/** The error as the details of a response, with the address at which this client reaches the leader. */
+export function errorDetailFor(connection: ClientConnection, error: StratalogError): ReturnType<typeof toErrorDetail> {
+  return toErrorDetail(errorForClient(connection, error))
 }

@@ -62,7 +62,8 @@ export function hostMessage(host: HostsDescription['hosts'][number]): stratalog.
 }
 
 /** Converts the `error` field of a topic or partition to its protobuf form. */
-function withErrorDetail<Part extends { readonly error: StratalogError | null }>(part: Part) {
-  const { error } = part
-  return error === null ? { ...part, error } : { ...part, error: toErrorDetail(error) }
+export function withErrorDetail<Part extends { readonly error: StratalogError | null }>(
+  part: Part,
+): Omit<Part, 'error'> & { readonly error: ReturnType<typeof toErrorDetail> | null } {
+  return { ...part, error: part.error && toErrorDetail(part.error) }
 }

@@ -1,11 +1,13 @@
 /** The unary calls of the Fetch service. */
-import { FetchService, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
+
+import { FetchService, type StratalogError, stratalog } from '@stratalog/proto'
 import type { FetchApi } from '../../service/fetch/fetch-api.ts'
-import type { OffsetQuery, SplitQuery, SplitResponse } from '../../service/fetch/offset-queries.ts'
+import type { OffsetQuery, SplitResponse } from '../../service/fetch/offset-queries.ts'
 import { headMessage, recordRequestOf } from '../../service/plain-records/record-messages.ts'
+import { recordBytesOf } from '../../service/plain-records/response-memory.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 type FetchedRecords = Parameters<typeof FetchService.fetchRecords.responseSerialize>[0]
@@ -37,7 +39,7 @@ export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServin
     }
   })
   server.unary(FetchService.planSplits, async ({ queries }, context) => {
-    const results = await fetch.planSplits(context, queries.map(splitQueryOf))
+    const results = await fetch.planSplits(context, queries)
     return { answers: results.map((response) => splitResultMessage(context, response)) }
   })
 }
@@ -48,25 +50,13 @@ async function fetchRecords(
   stream: OutboundStream<FetchedRecords>,
 ): Promise<void> {
   const results = await fetch.fetchRecords(stream.context, recordRequestOf(request))
-  let bytes = 0
-  for (const { records } of results) for (const piece of records) bytes += piece.length
   const partitions = results.map((response) => ({ head: headMessage(response), records: response.records }))
-  stream.write({ partitions }, bytes + HEAD_BYTES * partitions.length)
+  stream.write({ partitions }, recordBytesOf(results) + HEAD_BYTES * partitions.length)
   stream.end()
 }
 
-function offsetQueryOf({ topic, partition, anchor, timestampMs }: stratalog.v1.OffsetQuery.$Properties): OffsetQuery {
-  return {
-    topic: topic ?? '',
-    partition: partition ?? 0,
-    anchor: ANCHORS[anchor ?? 0] ?? null,
-    timestampMs: timestampMs ?? null,
-  }
-}
-
-function splitQueryOf(query: stratalog.v1.SplitQuery.$Properties): SplitQuery {
-  const { topic, partition, topicId, startOffset, endOffset, targetBytes } = query as stratalog.v1.SplitQuery
-  return { topic, partition, topicId, startOffset, endOffset, targetBytes }
+function offsetQueryOf({ topic, partition, anchor, timestampMs }: stratalog.v1.OffsetQuery): OffsetQuery {
+  return { topic, partition, anchor: ANCHORS[anchor ?? 0] ?? null, timestampMs }
 }
 
 function splitResultMessage(
@@ -81,5 +71,5 @@ function withErrorDetail<Reply extends { readonly error?: StratalogError }>(
   { connection }: RequestContext,
   { error, ...response }: Reply,
 ) {
-  return error === undefined ? response : { ...response, error: toErrorDetail(errorForClient(connection, error)) }
+  return error === undefined ? response : { ...response, error: errorDetailFor(connection, error) }
 }

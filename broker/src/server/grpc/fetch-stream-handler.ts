@@ -14,7 +14,7 @@
  * Invariant: only the last batch sent can exceed a handle's credit, and a handle without credit reads nothing.
  */
 
-import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+import { isStratalogError, StratalogError, type stratalog } from '@stratalog/proto'
 import type { Fingerprint } from '@stratalog/proto/records'
 import { atCapacity } from '../../runtime/capacities.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
@@ -24,7 +24,7 @@ import type { PartitionReader } from '../../service/fetch/partition-reader.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import { isolationOf, isReplay } from '../../service/plain-records/record-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
 import { GRPC_COPIES } from './charged-writes.ts'
 import { FetchOutbox, type HeldMemory, MESSAGE_TARGET_BYTES } from './fetch-outbox.ts'
 
@@ -365,7 +365,7 @@ export class FetchStreamHandler {
     this.#fetch.reportError(error, (clientError) => {
       this.#delayedErrorCount--
       const bytes = DATA_OVERHEAD_BYTES + clientError.message.length + clientError.hint.length
-      this.#put({ handle: id, error: toErrorDetail(errorForClient(this.#call.context.connection, clientError)) }, bytes)
+      this.#put({ handle: id, error: errorDetailFor(this.#call.context.connection, clientError) }, bytes)
       this.#schedule()
     })
   }

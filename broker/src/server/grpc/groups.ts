@@ -1,6 +1,6 @@
 /** The Groups service: consumer groups. */
 
-import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+import { GroupsService, StratalogError, type stratalog } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { GroupApi } from '../../service/groups/group-api.ts'
 import {
@@ -14,7 +14,8 @@ import type { GroupCommit } from '../../service/groups/offset-commits.ts'
 import type { ResetTarget } from '../../service/groups/offset-resets.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import { type RequestContext, whileAuthorized } from '../../service/request-context.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
+import { withErrorDetail } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
@@ -47,7 +48,7 @@ export function bindGroups(server: GrpcServer, services: ClientServices): void {
       return {
         results: results.map((result) => {
           if (!(result instanceof StratalogError)) return { offsets: result.map(offsetMessage) }
-          return { error: toErrorDetail(errorForClient(context.connection, result)) }
+          return { error: errorDetailFor(context.connection, result) }
         }),
       }
     },
@@ -78,7 +79,7 @@ function bindAdministration(server: GrpcServer, { groups, configs }: ClientServi
     async (request, context) => {
       const { groupId, partitions, dryRun } = request
       const results = await groups.resetOffsets(context, { groupId, partitions, to: targetOf(request), dryRun })
-      return { resets: results.map(({ error, ...rest }) => ({ ...rest, error: error && toErrorDetail(error) })) }
+      return { resets: results.map(withErrorDetail) }
     },
     GROUP_REQUEST_LIMITS,
   )

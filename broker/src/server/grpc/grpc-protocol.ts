@@ -7,6 +7,7 @@
 
 import { FetchService, ProduceService, StratalogError } from '@stratalog/proto'
 import type { BrokerConfig } from '../../config/load-config.ts'
+import { Listeners } from '../../runtime/listeners.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import { endsWithin, type ProtocolServer } from '../broker-server.ts'
@@ -68,9 +69,9 @@ const TICKS_PER_HEARTBEAT = 3
 export class GrpcProtocol implements ProtocolServer {
   readonly #options: GrpcProtocolOptions
   readonly #health = new Health(SERVICE_NAMES)
-  readonly #produceStreams = new StreamSet<ProduceStreamHandler>()
+  /** Streams that finish their requests before they end. */
+  readonly #drainedStreams = new StreamSet<ProduceStreamHandler | KeyStreamHandler>()
   readonly #fetchStreams = new StreamSet<FetchStreamHandler>()
-  readonly #keyStreams = new StreamSet<KeyStreamHandler>()
   readonly #watches: TopicWatches
   readonly #ticker: NodeJS.Timeout
   #isDraining = false
@@ -120,17 +121,13 @@ export class GrpcProtocol implements ProtocolServer {
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
     this.#health.setServing(false)
-    for (const stream of [...this.#produceStreams.all(), ...this.#keyStreams.all()]) stream.drain()
+    for (const stream of this.#drainedStreams.all()) stream.drain()
     const shutdownError = new StratalogError('SHUTTING_DOWN')
     for (const stream of this.#fetchStreams.all()) stream.fail(shutdownError)
     this.#watches.fail(shutdownError)
     this.#options.services.queues.disconnectWorkers()
     this.#health.endWatches()
-    const idle = Promise.all([
-      this.#produceStreams.whenIdle(),
-      this.#fetchStreams.whenIdle(),
-      this.#keyStreams.whenIdle(),
-    ])
+    const idle = Promise.all([this.#drainedStreams.whenIdle(), this.#fetchStreams.whenIdle()])
     return await endsWithin(idle, graceMs)
   }
 
@@ -144,13 +141,13 @@ export class GrpcProtocol implements ProtocolServer {
     const { produce, fetch } = services
     const { settings } = config
     const bytesMax = settings['limits.message.bytes.max']
-    bindKeys(server, services.keys, bytesMax, assertServing, (call, handler) => this.#keyStreams.add(call, handler))
+    bindKeys(server, services.keys, bytesMax, assertServing, (call, handler) => this.#drainedStreams.add(call, handler))
     server.bidirectional(
       ProduceService.produceStream,
       (call) => {
         assertServing()
         const streamCall = new ProduceCall(call, dataConnections, bytesMax, server.memory.requests)
-        this.#produceStreams.add(call, new ProduceStreamHandler(streamCall, produce))
+        this.#drainedStreams.add(call, new ProduceStreamHandler(streamCall, produce))
       },
       { bytesMax, fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },
     )
@@ -172,13 +169,13 @@ export class GrpcProtocol implements ProtocolServer {
 /** The open streams of one kind. */
 class StreamSet<Handler> {
   readonly #handlers = new Set<Handler>()
-  readonly #idleListeners: Array<() => void> = []
+  readonly #becameIdle = new Listeners()
 
   add(call: { onClose(listener: () => void): void }, handler: Handler): void {
     this.#handlers.add(handler)
     call.onClose(() => {
       this.#handlers.delete(handler)
-      if (this.#handlers.size === 0) for (const listener of this.#idleListeners.splice(0)) listener()
+      if (this.#handlers.size === 0) this.#becameIdle.notify()
     })
   }
 
@@ -189,7 +186,6 @@ class StreamSet<Handler> {
 
   /** Resolves when no stream is open. */
   whenIdle(): Promise<void> {
-    if (this.#handlers.size === 0) return Promise.resolve()
-    return new Promise((resolve) => this.#idleListeners.push(resolve))
+    return this.#handlers.size === 0 ? Promise.resolve() : this.#becameIdle.next()
   }
 }

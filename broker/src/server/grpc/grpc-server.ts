@@ -224,9 +224,7 @@ export class GrpcServer {
     try {
       await this.#authenticator.authenticateAndWatch(path, context, call.metadata)
     } finally {
-      const release = (): void => context.authorization?.release()
-      if (call.cancelled) release()
-      else (call as NodeJS.EventEmitter).once('cancelled', release)
+      whenEnded(call, () => context.authorization?.release())
     }
     context.authorization?.onRevoked((error) => call.emit('error', statusOf(error)))
   }
@@ -269,10 +267,7 @@ export class GrpcServer {
   }
 
   #contextOf(call: ServerUnaryCall<unknown, unknown> | ServerDuplexStream<unknown, unknown>): CallContext {
-    return new CallContext(this.#connectionOf(call), call, (listener) => {
-      if (call.cancelled) listener()
-      else (call as NodeJS.EventEmitter).once('cancelled', listener)
-    })
+    return new CallContext(this.#connectionOf(call), call, (listener) => whenEnded(call, listener))
   }
 
   #guarded(stream: OutboundStream<never>, path: string, work: () => void): void {
@@ -307,4 +302,10 @@ function invalidProtobufError(path: string, cause: unknown): StratalogError {
 function requireWellFormed<Out>(request: unknown): Out {
   if (request instanceof MalformedRequest) throw request.error
   return request as Out
+}
+
+/** grpc-js emits `cancelled` at the end of every call. */
+function whenEnded(call: { readonly cancelled: boolean } & NodeJS.EventEmitter, listener: () => void): void {
+  if (call.cancelled) listener()
+  else call.once('cancelled', listener)
 }

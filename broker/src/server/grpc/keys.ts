@@ -1,12 +1,13 @@
 /** The Keys service. */
-import { KeysService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+
+import { KeysService, StratalogError, type stratalog } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { KeyApi } from '../../service/keys/key-api.ts'
 import { keyRequestOf, responseMessage } from '../../service/keys/key-messages.ts'
 import { totalRecordBytes } from '../../service/record-bytes.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream, StreamCall } from '../stream-call.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
 import { chargeResponseMemory, chargeWrites } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
@@ -104,10 +105,7 @@ export class KeyStreamHandler {
         this.#add({ id, response: responseMessage(response) }, totalRecordBytes(response.records))
       })
     } catch (error) {
-      this.#add(
-        { id, error: toErrorDetail(errorForClient(context.connection, this.#toClientError(error))) },
-        ERROR_BYTES,
-      )
+      this.#add({ id, error: errorDetailFor(context.connection, this.#toClientError(error)) }, ERROR_BYTES)
     }
   }
 

@@ -25,7 +25,7 @@ abstract class CallEnd extends Duplex {
   }
 
   /** Accepts a message from the other end, and calls `onConsumed` when the next message can be sent. */
-  protected receive(message: unknown, onConsumed: WriteCallback): void {
+  deliver(message: unknown, onConsumed: WriteCallback): void {
     if (this.destroyed || this.readableEnded || this.push(message)) onConsumed()
     else this.#onConsumed = onConsumed
   }
@@ -73,10 +73,6 @@ export class LocalServerCall extends CallEnd {
 
   /** Does nothing, as in-process clients ignore initial metadata. If their session expires, the call fails instead. */
   sendMetadata(): void {}
-
-  deliver(message: unknown, onConsumed: WriteCallback): void {
-    this.receive(message, onConsumed)
-  }
 
   /** Called when the client has disconnected. */
   onClientGone(): void {
@@ -128,10 +124,6 @@ export class LocalClientCall extends CallEnd {
   /** Begins the call without a message. */
   start(): void {
     if (!this.#isClosed) this.#server ??= this.#invokeHandler(undefined)
-  }
-
-  deliver(message: unknown, onConsumed: WriteCallback): void {
-    this.receive(message, onConsumed)
   }
 
   /** Delivers the server's status, after all messages. */

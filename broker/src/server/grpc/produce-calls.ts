@@ -1,5 +1,5 @@
 /** The unary calls of the Produce service. */
-import { ProduceService } from '@stratalog/proto'
+import { bufferOf, ProduceService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import { plainRecordsOf, resultsMessage } from '../../service/plain-records/record-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -33,8 +33,7 @@ export function bindProduceCalls(
     ProduceService.restoreBatches,
     async ({ topic, topicId, partition, startOffset, endOffset, recordBatches }, context) => {
       assertServing()
-      const { buffer, byteOffset, byteLength } = recordBatches
-      const batches = Buffer.from(buffer, byteOffset, byteLength)
+      const batches = bufferOf(recordBatches)
       const target = { topic, topicId, partition }
       return { endOffset: await restore.restoreBatches(context, target, { startOffset, endOffset, batches }) }
     },

@@ -6,12 +6,12 @@
  * does not read its responses.
  * Invariant: every batch gets exactly one response, unless the call has ended or the batch succeeded with acks `none`.
  */
-import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
+import { bufferOf, StratalogError, stratalog } from '@stratalog/proto'
 import { acksOf, DURABILITY } from '../../service/plain-records/record-messages.ts'
 import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/produce/batch-appender.ts'
 import type { ProduceApi } from '../../service/produce/produce-api.ts'
 import type { StreamCall } from '../stream-call.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
 
 type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceBatch = stratalog.v1.ProduceBatch
@@ -96,11 +96,10 @@ export class ProduceStreamHandler {
   #append(batch: ProduceBatch, options: ProduceOptions): void {
     const { correlationId, topic, recordBatch } = batch
     this.#inFlightCount++
-    this.#appender.append(batch, asBuffer(recordBatch), options, (outcome) => {
+    this.#appender.append(batch, bufferOf(recordBatch), options, (outcome) => {
       this.#inFlightCount--
       if (outcome.kind === 'error') {
-        const error = errorForClient(this.#call.context.connection, outcome.error)
-        this.#queueAck({ correlationId, error: toErrorDetail(error) })
+        this.#queueAck({ correlationId, error: errorDetailFor(this.#call.context.connection, outcome.error) })
       } else if (options.acks !== 'none') {
         this.#queueAck(ackOf(correlationId, outcome, this.#appender.partitionCountOf(topic)))
       }
@@ -174,9 +173,4 @@ function ackOf(correlationId: number, outcome: ProduceSuccess, partitionCount: n
     duplicate,
     partitionCount,
   }
-}
-
-/** Wraps the bytes without copying. Decoded payloads are views of the message, which this stream owns. */
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }

@@ -1,6 +1,8 @@
 /** The Tables service: the heartbeats of table writers, and the state of tables. */
-import { type RejectedTable, type stratalog, type TableInfo, TablesService, toErrorDetail } from '@stratalog/proto'
+
+import { type stratalog, type TableInfo, TablesService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
+import { withErrorDetail } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 export function bindTables(
@@ -12,28 +14,23 @@ export function bindTables(
     const { tables, rejected } = await api.heartbeat(context, request)
     return {
       tables: tables.map((table) => ({ ...table, settings: table, topicId: Buffer.from(table.topicId, 'hex') })),
-      rejected: rejected.map(rejectionMessage),
+      rejected: rejected.map(withErrorDetail),
       brokerId,
       brokers: addresses.endpoints(context),
     }
   })
   server.unary(TablesService.list, async ({ topics }, context) => {
     const { tables, rejected } = await api.list(context, topics)
-    return { tables: tables.map(tableMessage), rejected: rejected.map(rejectionMessage) }
+    return { tables: tables.map(tableMessage), rejected: rejected.map(withErrorDetail) }
   })
 }
 
-function rejectionMessage({ topic, error }: RejectedTable): stratalog.v1.RejectedTable.$Properties {
-  return { topic, error: toErrorDetail(error) }
-}
-
 function tableMessage(table: TableInfo): stratalog.v1.TableInfo.$Properties {
-  const { contents, error } = table
+  const { contents } = table
   return {
-    ...table,
+    ...withErrorDetail(table),
     settings: table,
     topicId: Buffer.from(table.topicId, 'hex'),
-    error: error && toErrorDetail(error),
     contents: contents && {
       ...contents,
       completeAtMs: contents.completeAtMs ?? -1,

@@ -1,5 +1,6 @@
 /** Binds the gRPC Transactions service to the broker's transaction API, and converts its messages. */
-import { isStratalogError, stratalog, TransactionsService, toErrorDetail } from '@stratalog/proto'
+
+import { isStratalogError, stratalog, TransactionsService } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import type {
   TransactionApi,
@@ -7,7 +8,7 @@ import type {
   TransactionId,
   TransactionSummary,
 } from '../../service/transactions/transaction-api.ts'
-import { errorForClient } from './call-status.ts'
+import { errorDetailFor } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const { TransactionState } = stratalog.v1
@@ -25,10 +26,7 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
   server.unary(TransactionsService.end, async ({ endings }, context) => {
     const { ended, coordinatorId } = await transactions.end(context, endings.map(endRequestOf))
     return {
-      ended: ended.map(({ error, next }) => ({
-        error: error && toErrorDetail(errorForClient(context.connection, error)),
-        next,
-      })),
+      ended: ended.map(({ error, next }) => ({ error: error && errorDetailFor(context.connection, error), next })),
       coordinatorId,
     }
   })
@@ -37,9 +35,7 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
     const topicNameOf = (topicId: string): string => transactions.topicName(topicId)
     return {
       transactions: results.flatMap((each) => (isStratalogError(each) ? [] : [listingOf(each, topicNameOf)])),
-      errors: results.flatMap((each) => {
-        return isStratalogError(each) ? [toErrorDetail(errorForClient(context.connection, each))] : []
-      }),
+      errors: results.flatMap((each) => (isStratalogError(each) ? [errorDetailFor(context.connection, each)] : [])),
     }
   })
   server.unary(TransactionsService.abort, ({ transaction }, context) => transactions.abort(context, idOf(transaction)))

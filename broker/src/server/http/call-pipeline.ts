@@ -1,9 +1,11 @@
 /** The steps that every HTTP request passes through: host check, authentication, metrics and error responses. */
+
 import { type InvariantError, StratalogError } from '@stratalog/proto'
 import type { Settings } from '../../config/settings.ts'
 import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { HostProbes } from '../../service/metrics/host-probes.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
@@ -77,8 +79,7 @@ export class CallPipeline {
   admit(call: HttpCall, { id, isPublic }: { readonly id: string; readonly isPublic: boolean }): void {
     const { metrics, services } = this.#options
     call.meter = metrics.calls.of('http', id)
-    const staleError = isPublic ? null : services.login.staleGate.admit(call, id)
-    if (staleError !== null) throw staleError
+    if (!isPublic) orThrow(services.login.staleGate.admit(call, id))
   }
 
   /** Suspends the socket's inactivity timeout while `handle` runs, because the client is waiting for the response. */

@@ -65,13 +65,10 @@ export function httpStatusOf(error: StratalogError, isPartial = false): number {
 export function errorHeaders(error: StratalogError): Readonly<Record<string, string>> {
   if (error.code === 'VERSION_CONFLICT')
     return etagHeader(error.metadata['currentVersion'] ?? 'absent', error.metadata['tagSuffix'] ?? '')
-  return error instanceof HttpError ? error.headers : retryHeaders(error)
-}
-
-/** Returns a `Retry-After` header, in whole seconds, if the error's status is 429 or 503. */
-function retryHeaders(error: StratalogError): Record<string, string> {
+  if (error instanceof HttpError) return error.headers
   const status = httpStatusOf(error)
   if (status !== 429 && status !== 503) return {}
+  // In whole seconds.
   return { 'retry-after': String(Math.max(1, Math.ceil(Number(error.metadata['throttleMs'] ?? 0) / 1000))) }
 }
 

@@ -13,6 +13,7 @@ import { createServer, type IncomingMessage, type Server, ServerResponse, STATUS
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { whenAborted } from '@stratalog/proto/waiting'
+import { Listeners } from '../../runtime/listeners.ts'
 import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import { endsWithin } from '../broker-server.ts'
@@ -79,7 +80,7 @@ export class HttpServer {
   readonly #connections = new WeakMap<Socket, ClientConnection>()
   readonly #openCalls = new Set<HttpCall>()
   #app: Promise<HttpApp> | null = null
-  #onIdle: (() => void) | null = null
+  readonly #becameIdle = new Listeners()
 
   constructor(options: HttpServerOptions) {
     this.#options = options
@@ -125,11 +126,7 @@ export class HttpServer {
     this.#pipeline.drain()
     this.#server.closeIdleConnections()
     for (const call of this.#openCalls) call.endStreaming()
-    if (this.#openCalls.size === 0) return true
-    const idle = new Promise<void>((resolve) => {
-      this.#onIdle = resolve
-    })
-    return await endsWithin(idle, graceMs)
+    return this.#openCalls.size === 0 || (await endsWithin(this.#becameIdle.next(), graceMs))
   }
 
   endConnections(): void {
@@ -146,7 +143,7 @@ export class HttpServer {
     this.#openCalls.add(call)
     whenAborted(call.signal, () => {
       this.#openCalls.delete(call)
-      if (this.#openCalls.size === 0) this.#onIdle?.()
+      if (this.#openCalls.size === 0) this.#becameIdle.notify()
     })
     if (this.#probes.serve(call)) return
     this.#app ??= loadModule(() => import('./http-app.ts')).then(({ HttpApp }) =>

@@ -2,6 +2,7 @@
  * The interface of Kafka request handlers. A handler translates the request, calls the service layer and translates the
  * result. It never sees frames or sockets.
  */
+
 import type { Api, Draft } from '@stratalog/kafka'
 import {
   ApiVersions,
@@ -12,6 +13,7 @@ import {
   type VersionRange,
 } from '@stratalog/kafka'
 import type { RequestContext } from '../../service/request-context.ts'
+import { coordinatorErrorFields } from './item-results.ts'
 import type { KafkaAuthenticator } from './kafka-authenticator.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
@@ -93,14 +95,7 @@ export function kafkaHandler<Request, Response>(
     quotaErrorsSince = Number.POSITIVE_INFINITY,
   }: Partial<Pick<KafkaHandler, 'isPipelined' | 'mayWait' | 'quotaErrorsSince'>> = {},
 ): KafkaHandler {
-  return {
-    api,
-    versions,
-    isPipelined,
-    mayWait,
-    quotaErrorsSince,
-    handle: handle as Handle<unknown, unknown>,
-  } as KafkaHandler
+  return { api, versions, isPipelined, mayWait, quotaErrorsSince, handle } as KafkaHandler
 }
 
 /** A row of an ApiVersions response. */
@@ -109,4 +104,14 @@ export function apiVersionsEntry(
   [minVersion, maxVersion]: VersionRange,
 ): { apiKey: number; minVersion: number; maxVersion: number } {
   return { apiKey, minVersion, maxVersion }
+}
+
+/** A handler whose errors are those of a group coordinator, and become the top-level error of the response. */
+export function coordinatorHandler<Request, Response extends { readonly errorCode: number }>(
+  api: Api<Request, Response>,
+  versions: VersionRange,
+  handle: (context: KafkaContext, request: Request) => Promise<Draft<Response>>,
+): KafkaHandler {
+  const failed = (error: unknown) => coordinatorErrorFields(error) as unknown as Draft<Response>
+  return kafkaHandler(api, versions, (context, request) => handle(context, request).catch(failed))
 }

@@ -1,7 +1,9 @@
 /** Helpers for requests about several topics or partitions, in which each item succeeds or fails independently. */
+
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
-import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
+import { coordinatorErrorCode, errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 
 const CONCURRENCY_MAX = 32
 
@@ -15,12 +17,8 @@ export async function mapItemResults<Item, Result, Failure>(
   onError: (item: Item, error: StratalogError) => Failure,
 ): Promise<(Result | Failure)[]> {
   return await mapConcurrently(items, CONCURRENCY_MAX, async (item) => {
-    try {
-      return await handle(item)
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return onError(item, error)
-    }
+    const result = await resultOrError(async () => await handle(item))
+    return isStratalogError(result) ? onError(item, result) : result
   })
 }
 
@@ -65,10 +63,24 @@ export async function resultsOrError<Result>(
   items: readonly unknown[],
   handle: () => Promise<readonly Result[]>,
 ): Promise<readonly (Result | StratalogError)[]> {
-  try {
-    return await handle()
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return items.map(() => error)
-  }
+  const results = await resultOrError(handle)
+  return isStratalogError(results) ? items.map(() => results) : results
+}
+
+export function coordinatorErrorFields(error: unknown): ErrorFields {
+  return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
+}
+
+/** Handles the groups concurrently. The error of a group becomes its result. */
+export function mapGroupResults<Result>(
+  groupIds: readonly string[],
+  handle: (groupId: string, index: number) => Promise<Result>,
+): Promise<(Result | (ErrorFields & { readonly groupId: string }))[]> {
+  const failed = (groupId: string) => (error: unknown) => ({ groupId, ...coordinatorErrorFields(error) })
+  return Promise.all(groupIds.map((groupId, index) => handle(groupId, index).catch(failed(groupId))))
+}
+
+/** The error fields of an item, which has succeeded if `error` is null. */
+export function outcomeFields(error: StratalogError | null): ErrorFields | typeof NO_ERROR {
+  return error === null ? NO_ERROR : errorFields(error)
 }

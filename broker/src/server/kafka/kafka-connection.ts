@@ -98,8 +98,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #isDraining = false
   /** Set once the connection also sends no more responses. */
   #isEnding = false
-  #drained: Promise<void> | null = null
-  #resolveDrained: () => void = () => {}
+  readonly #ended = Promise.withResolvers<void>()
 
   constructor(socket: Socket, connection: ClientConnection, options: KafkaConnectionOptions) {
     this.#socket = socket
@@ -215,11 +214,8 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#gatherer.flush()
     if (this.#isEnding) return Promise.resolve()
     this.#stopReading()
-    this.#drained ??= new Promise((resolve) => {
-      this.#resolveDrained = resolve
-    })
     this.#advance()
-    return this.#drained
+    return this.#ended.promise
   }
 
   get #idleCheckIntervalMs(): number {
@@ -402,6 +398,6 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#quotaPause.close()
     if (this.#reportedBytes > 0) this.#options.requestMemory.setUsage(this, 0)
     this.#reportedBytes = 0
-    this.#resolveDrained()
+    this.#ended.resolve()
   }
 }

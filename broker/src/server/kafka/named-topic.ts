@@ -2,14 +2,12 @@
  * Topic and leader references in data requests. Older versions identify topics by name and newer ones by id; responses
  * use the request's form.
  */
+import type { FetchResponse } from '@stratalog/kafka'
 import { NO_UUID } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { BrokerAddresses } from '../../service/cluster/broker-addresses.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { TopicNames } from '../../service/topics/topic-names.ts'
-
-/** A topic id that skips the id check. Used when the request has no id, or the name was already resolved from it. */
-export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()
 
 /**
  * Returns the name of a topic that a request identifies by name or by id, or the error of the lookup.
@@ -24,12 +22,7 @@ export function resolveTopicName(
   return topicId === NO_UUID ? name : names.resolve(context, operation, topicId)
 }
 
-interface NodeEndpoint {
-  readonly nodeId: number
-  readonly host: string
-  readonly port: number
-  readonly rack: string | null
-}
+type NodeEndpoint = FetchResponse['nodeEndpoints'][number]
 
 /** Collects the leaders mentioned in a response, so that the client can reach them without a Metadata request. */
 export class LeaderHints {

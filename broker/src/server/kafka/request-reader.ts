@@ -32,7 +32,8 @@ const DIRECT_READ_BYTES_MIN = 16 * 1024
 const PREALLOCATED_BYTES_MAX = 1024 * 1024
 
 export class RequestReader {
-  #limits: RequestSizeLimits
+  /** They rise once the client has authenticated. */
+  limits: RequestSizeLimits
   readonly #sink: RequestSink
   readonly #canPreallocate: () => boolean
   readonly #sizeField: Buffer = Buffer.allocUnsafe(SIZE_BYTES)
@@ -45,14 +46,9 @@ export class RequestReader {
 
   /** @param canPreallocate whether memory may be allocated for bytes that have not arrived. */
   constructor(limits: RequestSizeLimits, canPreallocate: () => boolean, sink: RequestSink) {
-    this.#limits = limits
+    this.limits = limits
     this.#canPreallocate = canPreallocate
     this.#sink = sink
-  }
-
-  /** Changes the size limits for future requests. */
-  set limits(limits: RequestSizeLimits) {
-    this.#limits = limits
   }
 
   /** Whether the client has sent a part of a request. */
@@ -92,7 +88,7 @@ export class RequestReader {
         position = this.#readSizeField(chunk, position)
         if (this.#receivedSizeFieldBytes < SIZE_BYTES) return null
         this.#size = this.#sizeField.readInt32BE(0)
-        if (this.#size < 1 || this.#size > this.#limits.produceBytesMax) return this.#sizeError()
+        if (this.#size < 1 || this.#size > this.limits.produceBytesMax) return this.#sizeError()
         continue
       }
       const count = Math.min(chunk.length - position, this.#size - this.#receivedBytes)
@@ -100,7 +96,7 @@ export class RequestReader {
       chunk.copy(this.#request, this.#receivedBytes, position, position + count)
       this.#receivedBytes += count
       position += count
-      if (this.#size > this.#limits.otherBytesMax && this.#receivedBytes >= API_KEY_BYTES) {
+      if (this.#size > this.limits.otherBytesMax && this.#receivedBytes >= API_KEY_BYTES) {
         if (this.#request.readInt16BE(0) !== PRODUCE_KEY) return this.#sizeError()
       }
       if (this.#receivedBytes === this.#size && !this.#emitRequest()) return null
@@ -135,7 +131,7 @@ export class RequestReader {
   }
 
   #sizeError(): string {
-    const { produceBytesMax, otherBytesMax } = this.#limits
+    const { produceBytesMax, otherBytesMax } = this.limits
     return `invalid request size ${this.#size}; limits are ${produceBytesMax} for Produce, ${otherBytesMax} for others`
   }
 }

@@ -1,36 +1,26 @@
 /** Translates a share consumer's acknowledgements into job results. */
+
+import type { ShareAcknowledgeRequest } from '@stratalog/kafka'
 import { KAFKA_ERRORS } from '@stratalog/kafka'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
+import { orThrow } from '../../runtime/result-or-error.ts'
+import type { ClientServices } from '../../service/client-services.ts'
 import type { RequestContext } from '../../service/request-context.ts'
-import type { JobResult, ShareApi } from '../../service/share-groups/share-api.ts'
+import type { JobResult } from '../../service/share-groups/share-api.ts'
 import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 import type { SharePartition, ShareSession } from './share-sessions.ts'
 
-export interface AcknowledgedTopic {
-  readonly topicId: string
-  readonly partitions: readonly {
-    readonly partitionIndex: number
-    readonly acknowledgementBatches: readonly AcknowledgementBatch[]
-  }[]
-}
-
-interface AcknowledgementBatch {
-  readonly firstOffset: number
-  readonly lastOffset: number
-  /** One type for the whole batch, or one per record. */
-  readonly acknowledgeTypes: readonly number[]
-}
+type AcknowledgedTopic = ShareAcknowledgeRequest['topics'][number]
+/** It has one type for the whole batch, or one per record. */
+type AcknowledgementBatch = AcknowledgedTopic['partitions'][number]['acknowledgementBatches'][number]
 
 export interface AcknowledgedPartition extends SharePartition {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
-export interface AcknowledgementServices {
+export interface AcknowledgementServices extends Pick<ClientServices, 'shares' | 'topicNames'> {
   readonly context: RequestContext
-  readonly shares: ShareApi
-  readonly topicNameOf: (topicId: string) => string | StratalogError
-  readonly nowMs: () => number
 }
 
 /** Outcomes indexed by Kafka's AcknowledgeType: gap (no record, so done), accept, release, reject and renew. */
@@ -54,7 +44,7 @@ interface PartitionJobResults extends SharePartition {
 export async function acknowledge(
   services: AcknowledgementServices,
   session: ShareSession,
-  { topics, isRenewAck }: { readonly topics: readonly AcknowledgedTopic[]; readonly isRenewAck: boolean },
+  { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, 'topics' | 'isRenewAck'>,
 ): Promise<readonly AcknowledgedPartition[]> {
   const topicResults = topics.map(async ({ topicId, partitions }) => {
     const acknowledged = partitions.filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
@@ -105,18 +95,14 @@ function areValid(batches: readonly AcknowledgementBatch[], mayRenew: boolean): 
 }
 
 async function submitResults(
-  { context, shares, topicNameOf, nowMs }: AcknowledgementServices,
+  { context, shares, topicNames }: AcknowledgementServices,
   session: ShareSession,
   topicId: string,
   partitions: readonly PartitionJobResults[],
 ): Promise<readonly AcknowledgedPartition[]> {
-  const name = topicNameOf(topicId)
-  if (isStratalogError(name))
-    return partitions.map((topicPartition) =>
-      partitionResult(topicPartition, kafkaErrorCode(name), errorMessageOf(name)),
-    )
   const results = partitions.flatMap((partition) => partition.results)
   try {
+    const name = orThrow(topicNames.resolve(context, 'read', topicId))
     const errors = (await shares.reportResults(context, session.groupId, name, results)).values()
     return partitions.map((topicPartition) => {
       let failed: AcknowledgedPartition | null = null
@@ -125,7 +111,7 @@ async function submitResults(
         const error = errors.next().value ?? null
         if (error !== null) failed ??= partitionResult(topicPartition, kafkaErrorCode(error), errorMessageOf(error))
         if (error === null && outcome.kind === 'extend') {
-          session.extend(topicPartition, delivery.offset, nowMs() + session.lockMs)
+          session.extend(topicPartition, delivery.offset, shares.nowMs() + session.lockMs)
         } else {
           releasedOffsets.push(delivery.offset)
         }

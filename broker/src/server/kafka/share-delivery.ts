@@ -14,7 +14,7 @@ import { interruptionOf, revocationOf, unlessInterrupted } from '../../service/r
 import type { JobResult, NamedTopic, TakeSharedResponse } from '../../service/share-groups/share-api.ts'
 import type { KafkaContext } from './handler.ts'
 import type { SharePartition, ShareSession } from './share-sessions.ts'
-import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.ts'
+import { type ShareRecord, settleRecords } from './share-settlement.ts'
 
 export interface AcquiredRange {
   readonly firstOffset: number
@@ -142,7 +142,7 @@ export class ShareDelivery {
     requestedBytes: number,
   ): Promise<readonly FetchedPartition[]> {
     const { shares } = this.#services
-    const partitions = groupedBy(acquired, ({ topicId, partition }) => `${topicId}/${partition}`)
+    const partitions = [...Map.groupBy(acquired, ({ topicId, partition }) => `${topicId}/${partition}`).values()]
     const firstPartitionIndex = this.#session.responseCount++ % partitions.length
     const fetched: FetchedPartition[] = []
     const removed: AcquiredRecord[] = []
@@ -217,9 +217,7 @@ export class ShareDelivery {
         this.#sink.addError({ topicId, partition }, partitionError)
         continue
       }
-      const topic = topics.get(topicId) ?? { name: name as string, topicId, partitions: [] }
-      topics.set(topicId, topic)
-      topic.partitions.push(partition)
+      topics.getOrInsert(topicId, { name: name as string, topicId, partitions: [] }).partitions.push(partition)
     }
     return [...topics.values()]
   }

@@ -2,7 +2,9 @@
  * Lets the broker report an outcome, such as a release or a lock renewal, for records that a share group member has
  * acquired. The broker sends the outcome to the coordinator itself, without an acknowledgement from the member.
  */
+
 import { isStratalogError } from '@stratalog/proto'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { DeliveryId, JobResult } from '../../service/share-groups/share-api.ts'
@@ -29,25 +31,10 @@ export async function settleRecords(
     const results = topicRecords.map(({ partition, offset, epoch, attempt }) => {
       return { delivery: { partition, offset, epoch, attempt }, outcome }
     })
-    try {
-      const errors = await shares.reportResults(context, groupId, name, results)
-      return topicRecords.filter((_, index) => errors[index] === null)
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return []
-    }
+    const errors = await resultOrError(() => shares.reportResults(context, groupId, name, results))
+    return isStratalogError(errors) ? [] : topicRecords.filter((_, index) => errors[index] === null)
   }
-  const settled = await Promise.all(groupedBy(records, ({ topicId }) => topicId).map(submitForTopic))
+  const byTopic = Map.groupBy(records, ({ topicId }) => topicId)
+  const settled = await Promise.all(byTopic.values().map(submitForTopic))
   return new Set(settled.flat())
-}
-
-/** Groups items by key, preserving the order of groups and items. */
-export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[][] {
-  const groups = new Map<string, Item[]>()
-  for (const item of items) {
-    const group = groups.get(keyOf(item))
-    if (group === undefined) groups.set(keyOf(item), [item])
-    else group.push(item)
-  }
-  return [...groups.values()]
 }

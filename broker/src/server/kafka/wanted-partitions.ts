@@ -1,7 +1,7 @@
 /** Extracts from a Kafka Fetch request the partitions to read, and those to remove from its fetch session. */
 import type { FetchRequest } from '@stratalog/kafka'
 import type { RequestedPartition, SessionRequest } from '../../service/fetch-sessions/session-fetcher.ts'
-import { ANY_TOPIC_ID } from './named-topic.ts'
+import { ANY_TOPIC_ID } from '../../service/plain-records/record-types.ts'
 
 const TOPIC_IDS_SINCE_VERSION = 13
 
@@ -19,12 +19,9 @@ export function wantedPartitions(
   for (const { topic: name, topicId, partitions } of request.topics) {
     const topicKey = usesTopicIds ? topicId : name
     const topic = usesTopicIds ? { name: null, id: idBytesOf(topicId) } : { name, id: ANY_TOPIC_ID }
-    const indexes = indexesByTopic.get(topicKey) ?? new Map<number, number>()
-    indexesByTopic.set(topicKey, indexes)
+    const indexes = indexesByTopic.getOrInsert(topicKey, new Map())
     for (const { partition, fetchOffset, currentLeaderEpoch, lastFetchedEpoch, partitionMaxBytes } of partitions) {
-      const index = indexes.get(partition) ?? wanted.length
-      indexes.set(partition, index)
-      wanted[index] = {
+      wanted[indexes.getOrInsert(partition, wanted.length)] = {
         topicKey,
         topic,
         partition,

@@ -14,6 +14,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
 import { bind } from '../../runtime/bind.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
+import { Listeners } from '../../runtime/listeners.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { RateLimitedWarnings } from '../../runtime/rate-limited-warnings.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
@@ -75,7 +76,7 @@ export class ClientPort {
   readonly #listeningSockets: Server[] = []
   readonly #servers = new Map<Protocol, ConnectionServer>()
   readonly #connections = new Map<string, PortConnection>()
-  readonly #allClosedCallbacks: Array<() => void> = []
+  readonly #allClosed = new Listeners()
   readonly #timer: NodeJS.Timeout
   readonly #warnings: RateLimitedWarnings
   readonly #tls: ClientTls | null
@@ -201,7 +202,7 @@ export class ClientPort {
       for (const server of this.#servers.values()) server.cutOff?.()
       for (const connection of this.#connections.values()) connection.destroy()
     }, graceMs)
-    if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#allClosedCallbacks.push(resolve))
+    if (this.#connections.size > 0) await this.#allClosed.next()
     clearTimeout(abortTimer)
   }
 
@@ -229,7 +230,7 @@ export class ClientPort {
       this.#counts.remove(address)
       this.#unidentified.delete(connection)
       this.#connections.delete(key)
-      if (this.#connections.size === 0) for (const listener of this.#allClosedCallbacks.splice(0)) listener()
+      if (this.#connections.size === 0) this.#allClosed.notify()
     })
     if (waitMs > 0) setTimeout(() => this.#beginServing(connection), waitMs).unref()
     else if (this.#isServing) this.#beginServing(connection)

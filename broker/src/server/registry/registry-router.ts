@@ -1,8 +1,10 @@
 /** Routes a request of the Confluent Schema Registry API, whether it came over HTTP or over gRPC. */
+
 import { shortText } from '@stratalog/proto'
 import { registryError } from '@stratalog/registry'
 import type { ClientServices } from '../../service/client-services.ts'
 import { assertAuthorized, type RequestContext } from '../../service/request-context.ts'
+import type { RegistryRoute } from './registry-routes.ts'
 import { REGISTRY_ROUTES } from './registry-routes.ts'
 import { RouteRequest } from './route-request.ts'
 
@@ -29,12 +31,7 @@ export function findRoute(method: string, url: string): MatchedRoute {
   const segments = rawPath.split('/').filter((segment) => segment !== '')
   const matching = REGISTRY_ROUTES.filter(({ pattern }) => matches(pattern, segments))
   const route = matching.find((each) => each.method === method)
-  if (route === undefined)
-    throw noSuchRoute(
-      method,
-      `/${segments.join('/')}`,
-      matching.map((each) => each.method),
-    )
+  if (route === undefined) throw noSuchRoute(method, `/${segments.join('/')}`, matching)
   const values = segments.filter((_, index) => route.pattern[index]!.startsWith(':')).map(decodeSegment)
   const names = route.pattern.filter((part) => part.startsWith(':')).map((part) => part.slice(1))
   const parameters = new Map(names.map((name, index) => [name, values[index]!]))
@@ -74,7 +71,8 @@ function decodeSegment(segment: string): string {
   }
 }
 
-function noSuchRoute(method: string, path: string, allowedMethods: readonly string[]): Error {
+function noSuchRoute(method: string, path: string, matching: readonly RegistryRoute[]): Error {
+  const allowedMethods = matching.map((route) => route.method)
   const feature = UNSUPPORTED_PATH.exec(path)
     ?.slice(1)
     .find((name) => name !== undefined)

@@ -61,14 +61,9 @@ const SUBJECT_ROUTES: readonly RegistryRoute[] = [
   }),
   route('registerSchema', 'POST /subjects/:subject/versions', async (services, caller, request) => {
     const registered = await services.writes.register(caller, schemaRequestOf(request))
-    if (!request.query.has('format'))
-      return { id: registered.id, version: registered.version, ...schemaJson(registered) }
-    await services.link.current()
-    return {
-      id: registered.id,
-      version: registered.version,
-      ...schemaJson(await formatted(services, request, registered)),
-    }
+    if (request.query.has('format')) await services.link.current()
+    const { id, version } = registered
+    return { id, version, ...schemaJson(await formatted(services, request, registered)) }
   }),
   route('getSchemaVersion', 'GET /subjects/:subject/versions/:version', async (...call) =>
     versionJson(await readVersion(...call)),

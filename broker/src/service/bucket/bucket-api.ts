@@ -15,6 +15,7 @@ import type { Partition } from '../../partition/partition.ts'
 import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
 import { invalidField } from '../invalid-field.ts'
+import { queryLiveBrokers } from '../live-brokers.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { RetentionQuery } from '../statistics/peer-requests.ts'
@@ -119,10 +120,9 @@ export class BucketApi {
    * most, and does nothing for a caller who lacks Describe on the cluster and would not see the outcome.
    */
   async checkHistories(context: RequestContext): Promise<void> {
-    const { access, cluster, requests } = this.#broker
+    const { access } = this.#broker
     if (!access.allows(context, 'describe', 'cluster', CLUSTER) || this.#tieredTopics().length === 0) return
-    const liveIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
-    await Promise.all(liveIds.map((id) => nullOnError(requests.send(id, BUCKET_CHECK_HISTORIES, null))))
+    await queryLiveBrokers(this.#broker, BUCKET_CHECK_HISTORIES, null)
   }
 
   /**
@@ -348,11 +348,9 @@ async function expiringBytes(broker: ServiceContext, query: RetentionQuery): Pro
   const tiering = tieringOf(broker)
   const config = resolveTopicConfig(new Map(Object.entries(configs)), broker.topicDefaults)
   const leaders = tiering.statuses().filter((status) => status.topicId === topicId && status.isLeader)
-  const rows: [number, number][] = []
-  await mapConcurrently(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }) => {
-    rows.push([partition, await tiering.expiringBytes({ topicId, partition }, config)])
+  return await mapConcurrently(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }): Promise<[number, number]> => {
+    return [partition, await tiering.expiringBytes({ topicId, partition }, config)]
   })
-  return rows
 }
 
 function tieringOf({ tiering, brokerId }: ServiceContext): Tiering {

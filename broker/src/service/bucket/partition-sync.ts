@@ -1,7 +1,9 @@
 /** Makes the leaders of partitions upload their committed records, and follows them through elections. */
+
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
+import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { sleepOn } from '../../runtime/clock.ts'
@@ -25,10 +27,8 @@ export interface PartitionSyncOptions extends Pick<BrokerContext, 'clock' | 'ima
   readonly signal: AbortSignal
 }
 
-interface Target {
+interface Target extends TopicIdPartition {
   readonly topic: string
-  readonly topicId: string
-  readonly partition: number
 }
 
 const IN_FLIGHT_MAX = 32
@@ -79,14 +79,10 @@ export class PartitionSync {
   async #sync(target: Target, results: Map<Target, SyncResult>): Promise<void> {
     while (!this.#isOver) {
       const result = await this.#attempt(target)
-      if (!isStratalogError(result)) {
+      if (!isStratalogError(result) || !LEADER_ERRORS.has(result.code)) {
         this.#inFlight.delete(target)
-        results.set(target, result)
-        return
-      }
-      if (!LEADER_ERRORS.has(result.code)) {
-        this.#inFlight.delete(target)
-        this.#failures.set(target, result)
+        if (isStratalogError(result)) this.#failures.set(target, result)
+        else results.set(target, result)
         return
       }
       this.#inFlight.set(target, result)

@@ -29,7 +29,7 @@ export class TieredPartitions {
     for (const [brokerId, { replicas }] of reports) {
       for (const replica of replicas) {
         const key = `${replica.topicId} ${replica.partition}`
-        this.#replicas.set(key, [...(this.#replicas.get(key) ?? []), { ...replica, brokerId }])
+        this.#replicas.getOrInsert(key, []).push({ ...replica, brokerId })
       }
     }
   }

@@ -17,14 +17,15 @@ import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { FeatureLevelChange } from '../../controller/controller-client.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
+import { brokerIdsOf } from '../../metadata/metadata-image.ts'
 import { roleOf, standbyLearners } from '../../metadata/sites.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { DeletionOutcome } from '../../partition/record-deletion.ts'
 import { CLUSTER } from '../../security/access-control.ts'
-import type { GroupProgress } from '../groups/group-progress.ts'
 import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { CatchUp } from '../health/catch-up.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
+import type { ClusterHealthOptions } from '../health/cluster-health.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
 import { countPartitionsAtRisk } from '../health/find-problems.ts'
 import { intentNotices } from '../health/intent-notices.ts'
@@ -33,7 +34,6 @@ import type { RecoveryIncident } from '../health/recovery-incidents.ts'
 import { toleranceOf } from '../health/tolerance.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { ServiceContext } from '../service-context.ts'
 import { SiteApi } from '../sites/site-api.ts'
 import { userOf } from '../user-of.ts'
 import type { BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
@@ -156,23 +156,17 @@ export interface DecommissionBroker {
   readonly commandId: string
 }
 
-export interface ClusterApiOptions extends ServiceContext {
-  /** The progress of all groups. */
-  readonly groups: () => Promise<readonly GroupProgress[]>
-  readonly tableProblems: () => Promise<readonly Problem[]>
-}
-
 const PARTITION_SENTENCES_MAX = 100
 
 export class ClusterApi {
-  readonly #options: ClusterApiOptions
+  readonly #options: ClusterHealthOptions
   readonly #health: ClusterHealth
   /** Notifies watchers that the cluster has changed, so that they query its state again. */
   readonly changes: ChangeWatch
   readonly sites: SiteApi
   readonly catchUp: CatchUp
 
-  constructor(options: ClusterApiOptions) {
+  constructor(options: ClusterHealthOptions) {
     this.#options = options
     const parts = { ...options, image: () => options.controller().image }
     this.#health = new ClusterHealth(parts)
@@ -396,7 +390,7 @@ export class ClusterApi {
     const assignedCounts = new Map<number, number>()
     for (const { partitions } of this.#options.controller().image.topicsByName.values()) {
       const brokerIds = partitions.flatMap((each) => [
-        ...new Set([...each.replicas, ...standbyLearners(each)].map(({ brokerId }) => brokerId)),
+        ...new Set(brokerIdsOf([...each.replicas, ...standbyLearners(each)])),
       ])
       for (const brokerId of brokerIds) {
         assignedCounts.set(brokerId, (assignedCounts.get(brokerId) ?? 0) + 1)
@@ -452,11 +446,8 @@ function withoutDetails({ report, ...status }: BrokerStatus): BrokerStatus {
   return { ...status, report: report === null ? null : { ...report, ...hidden } }
 }
 
-function replicaAssignment({ replicas, target }: PartitionImage): ReplicaAssignment {
-  return {
-    replicas: replicas.map(({ brokerId }) => brokerId),
-    targetReplicas: (target ?? []).map(({ brokerId }) => brokerId),
-  }
+export function replicaAssignment({ replicas, target }: PartitionImage): ReplicaAssignment {
+  return { replicas: brokerIdsOf(replicas), targetReplicas: brokerIdsOf(target ?? []) }
 }
 
 function countPartitions(partitions: readonly PartitionStatus[]): PartitionCounts {
@@ -475,7 +466,7 @@ function countPartitions(partitions: readonly PartitionStatus[]): PartitionCount
 function noticesOf(brokers: readonly BrokerStatus[]): string[] {
   const byText = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
-    for (const text of report?.notices ?? []) byText.set(text, [...(byText.get(text) ?? []), brokerId])
+    for (const text of report?.notices ?? []) byText.getOrInsert(text, []).push(brokerId)
   }
   return Array.from(byText, ([text, ids]) => `${text} (${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')})`)
 }

@@ -22,17 +22,11 @@ import { BROKER_SETTINGS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { RevocationGuard } from '../security/revocation-guard.ts'
 import type { ServiceContext } from '../service-context.ts'
-import type { GroupSettings } from '../share-groups/group-settings.ts'
+import type { ConfigChange, GroupSettings } from '../share-groups/group-settings.ts'
 import { assertDefaultLocationParses } from '../tables/location-check.ts'
 import type { TopicApi, TopicDescription } from '../topics/topic-api.ts'
 
-export interface ConfigChange {
-  readonly key: string
-  /** `append` and `subtract` apply to list settings. They add or remove the comma-separated items in `value`. */
-  readonly operation: 'set' | 'unset' | 'append' | 'subtract'
-  /** Null if the operation is `unset`. */
-  readonly value: string | null
-}
+export type { ConfigChange }
 
 export interface ConfigApiOptions extends ServiceContext {
   readonly topics: TopicApi
@@ -59,8 +53,7 @@ export class ConfigApi {
   }
 
   async #topicSettings(name: string): Promise<readonly DescribedSetting[]> {
-    const error = checkTopicName(name)
-    if (error !== null) throw error
+    orThrow(checkTopicName(name))
     const { configs, partitions } = await this.#options.lookup.topic(name)
     return this.#describeTopic(configs, partitions[0]!.replicas.length)
   }
@@ -170,8 +163,7 @@ export class ConfigApi {
     this.#options.access.assert(context, 'alter-configs', 'group', groupId)
     const currentKeys = Object.keys(await this.#options.groupSettings.of(groupId))
     const keysToReset = currentKeys.filter((name) => values.every(({ key }) => key !== name))
-    const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    await this.changeGroupSettings(context, groupId, [...values, ...changes], validateOnly)
+    await this.changeGroupSettings(context, groupId, [...values, ...keysToReset.map(unsetting)], validateOnly)
   }
 
   /**
@@ -237,16 +229,9 @@ export class ConfigApi {
     validateOnly: boolean,
   ): Promise<void> {
     const given = new Set(values.map(({ key }) => storedSettingName(key)))
-    const currentKeys = [
-      ...(this.#options
-        .image()
-        .brokerSettings.get(brokerId ?? 'all')
-        ?.keys() ?? []),
-    ]
-    const keysToReset = currentKeys.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
-    const changes = keysToReset
-      .map(fromStoredSettingName)
-      .map((key) => ({ key, operation: 'unset', value: null }) as const)
+    const stored = this.#options.image().brokerSettings.get(brokerId ?? 'all')
+    const keysToReset = [...(stored?.keys() ?? [])].filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
+    const changes = keysToReset.map(fromStoredSettingName).map(unsetting)
     // A client that writes back all settings sends some under both their name and an alias. Use the alias.
     const aliased = new Set(values.flatMap(({ key }) => (nativeSettingName(key) === key ? [] : nativeSettingName(key))))
     const distinct = values.filter(({ key }) => !aliased.has(key))
@@ -298,8 +283,7 @@ export class ConfigApi {
     access.assert(context, 'alter-configs', 'topic', name)
     const keys = checkTopicName(name) === null ? (await lookup.topic(name)).configs.keys() : []
     const otherSettings = [...keys].filter((own) => own !== KEYS_MOVED && values.every(({ key }) => key !== own))
-    const changes = otherSettings.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    await this.changeTopicSettings(context, name, [...values, ...changes], validateOnly)
+    await this.changeTopicSettings(context, name, [...values, ...otherSettings.map(unsetting)], validateOnly)
   }
 
   #describeTopic(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
@@ -325,12 +309,11 @@ function settingsChange(
     if (operation !== 'unset' && value === null) throw missingValue(key)
     keys.add(key)
   }
-  const values = new Map<string, string | null>()
-  for (const change of changes) {
-    values.set(change.key, change.operation === 'unset' ? null : newValue(change, currentValueOf(change.key)))
+  const sets = changes.filter(({ operation }) => operation !== 'unset')
+  return {
+    set: Object.fromEntries(sets.map((change) => [change.key, newValue(change, currentValueOf(change.key))])),
+    unset: changes.filter(({ operation }) => operation === 'unset').map(({ key }) => key),
   }
-  const set = [...values].filter((entry): entry is [string, string] => entry[1] !== null)
-  return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
 }
 
 /** The value that would apply without this broker's own override. */
@@ -360,4 +343,8 @@ function missingValue(key: string): StratalogError {
 
 function invalid(key: string, message: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', message, { metadata: { key } })
+}
+
+function unsetting(key: string): ConfigChange {
+  return { key, operation: 'unset', value: null }
 }

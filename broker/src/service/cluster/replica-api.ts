@@ -8,6 +8,7 @@ import type { QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { PartitionName, ReplicaAssignment } from './cluster-api.ts'
+import { replicaAssignment } from './cluster-api.ts'
 
 export interface MovingPartition extends PartitionName, ReplicaAssignment {}
 
@@ -56,10 +57,8 @@ export class ReplicaApi {
     this.#broker.access.assertOnCluster(context, 'describe')
     const { topicsByName } = this.#broker.controller().image
     return (requested ?? this.#allPartitions()).flatMap(({ topic, partition }) => {
-      const { replicas = [], target = null } = topicsByName.get(topic)?.partitions[partition] ?? {}
-      if (target === null) return []
-      const targetReplicas = target.map(({ brokerId }) => brokerId)
-      return [{ topic, partition, replicas: replicas.map(({ brokerId }) => brokerId), targetReplicas }]
+      const assigned = topicsByName.get(topic)?.partitions[partition]
+      return assigned?.target ? [{ topic, partition, ...replicaAssignment(assigned) }] : []
     })
   }
 

@@ -7,14 +7,13 @@
  * | 0 | full; closes the session that it names, and opens one if the cache admits it |
  * | other | incremental: lists only changed partitions; the response has only partitions with updates |
  */
+
 import { randomInt } from 'node:crypto'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Isolation } from '../../partition/partition-types.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { principalText } from '../../security/principal.ts'
 import type { BatchRequest, IdlePartitions } from '../fetch/batch-fetcher.ts'
-import type { FetchApi } from '../fetch/fetch-api.ts'
+import type { FetchApi, FetchApiOptions } from '../fetch/fetch-api.ts'
 import { type BatchQuery, failedBatches, type PartitionBatches } from '../fetch/partition-fetch.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicNames } from '../topics/topic-names.ts'
@@ -61,12 +60,10 @@ export interface SessionResponse {
   readonly release: () => void
 }
 
-export interface SessionFetcherOptions {
+export interface SessionFetcherOptions extends Pick<FetchApiOptions, 'access' | 'clock'> {
   readonly fetch: Pick<FetchApi, 'fetchBatches' | 'watch'>
   readonly topicNames: Pick<TopicNames, 'resolve'>
-  readonly access: Pick<AccessControl, 'version'>
   readonly fetchSessionLimits: SessionLimits
-  readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
 const NO_SESSION = 0

@@ -1,4 +1,5 @@
 /** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { parseFilter } from '@stratalog/proto/filter-text'
 import { whenAborted } from '@stratalog/proto/waiting'
@@ -11,7 +12,7 @@ import type { Live } from '../../runtime/live.ts'
 import { TokenBucket } from '../../runtime/token-bucket.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { assertAuthorized, interruptionOf, unlessInterrupted } from '../../security/call-authorization.ts'
-import { invalidField } from '../invalid-field.ts'
+import { checkOptionalTopicId, invalidField } from '../invalid-field.ts'
 import type { ErrorCallback } from '../leader-error-delay.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { InternalTopicReads } from '../offsets-topic/internal-topic-reads.ts'
@@ -142,9 +143,8 @@ export class FetchApi {
   /** Opens a reader at a position, or returns an error to pass to {@link reportError}. */
   open(context: RequestContext, start: FetchPosition): PartitionReader | StratalogError {
     const { topicId, endOffset } = start
-    if (topicId.length !== 0 && topicId.length !== 16) {
-      return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
-    }
+    const idError = checkOptionalTopicId(topicId)
+    if (idError !== null) return idError
     if (endOffset < 0) return invalidField('end_offset', `end_offset is ${endOffset}; it must be 0 or more`)
     const { quotas, clock } = this.#options
     const authorizer = this.#authorizerFor('read', context)

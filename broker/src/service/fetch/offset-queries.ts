@@ -1,8 +1,10 @@
 /** Looks up offsets by position or time, and splits ranges for parallel readers. Each query fails independently. */
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+
+import type { StratalogError } from '@stratalog/proto'
 import type { LogSplit } from '../../log/split-points.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { PartitionBounds } from '../../partition/partition-types.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 
@@ -46,6 +48,8 @@ export interface SplitResponse extends Partial<PartitionBounds> {
   readonly error?: StratalogError
 }
 
+type FindPartition = (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError
+
 /** Maximum queries per request. More would block the event loop and need too much memory. */
 const OFFSET_QUERIES_MAX = 100_000
 const SPLIT_QUERIES_MAX = 10_000
@@ -56,31 +60,19 @@ const CONCURRENT_OFFSET_QUERIES = 8
 const CONCURRENT_SPLIT_QUERIES = 4
 
 export class OffsetQueries {
-  readonly #findPartition: (
-    topic: string,
-    partition: number,
-    topicId?: Uint8Array,
-  ) => SearchablePartition | StratalogError
+  readonly #findPartition: FindPartition
   readonly #toClientError: (error: unknown) => StratalogError
 
   /** @param toClientError converts an error for the client, and logs unexpected ones. */
-  constructor(
-    findPartition: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError,
-    toClientError: (error: unknown) => StratalogError,
-  ) {
+  constructor(findPartition: FindPartition, toClientError: (error: unknown) => StratalogError) {
     this.#findPartition = findPartition
     this.#toClientError = toClientError
   }
 
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
   async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
-    const responses: OffsetResponse[] = []
-    for await (const batchResults of runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
-      this.#lookUpOffset(query),
-    )) {
-      responses.push(...batchResults)
-    }
-    return responses
+    const lookUp = (query: OffsetQuery) => this.#lookUpOffset(query)
+    return (await Array.fromAsync(runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, lookUp))).flat()
   }
 
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
@@ -131,8 +123,7 @@ export class OffsetQueries {
   }
 
   #servingPartition(topic: string, partition: number, topicId?: Uint8Array): SearchablePartition {
-    const replica = this.#findPartition(topic, partition, topicId)
-    if (isStratalogError(replica)) throw replica
+    const replica = orThrow(this.#findPartition(topic, partition, topicId))
     const state = replica.state()
     if (state.kind === 'unavailable') throw state.error
     return replica

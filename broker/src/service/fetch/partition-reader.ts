@@ -8,6 +8,7 @@ import type { Partition } from '../../partition/partition.ts'
 import type { PartitionRead } from '../../partition/partition-read.ts'
 import type { Isolation, PartitionBounds } from '../../partition/partition-types.ts'
 import type { PartitionReadOptions } from '../../partition/read-path.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import type { ReadLimit } from './read-limit.ts'
@@ -198,8 +199,7 @@ export class PartitionReader {
       this.position = to === 'earliest' ? logStartOffset : visibleEnd
       return
     }
-    const unavailable = this.#unavailableError()
-    if (unavailable !== null) throw unavailable
+    orThrow(this.#unavailableError())
     this.position = (await this.#partition.offsetForTimestamp(to))?.offset ?? visibleEnd
   }
 
@@ -290,8 +290,7 @@ export class PartitionReader {
   }
 
   #assertPermitted(): void {
-    const error = this.#permission.authorizationError()
-    if (error !== null) throw error
+    orThrow(this.#permission.authorizationError())
   }
 
   #unavailableError(): StratalogError | null {

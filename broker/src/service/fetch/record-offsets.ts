@@ -1,8 +1,10 @@
 /** Looks up offsets for Kafka clients by position, time or leader epoch. Each query fails independently. */
-import { isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
+
+import { mapConcurrently, type StratalogError } from '@stratalog/proto'
 import type { EpochEnd, RecordReads } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 
 export interface TimeSearchablePartition
@@ -67,23 +69,19 @@ export class RecordOffsets {
     return this.#runAll(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
   }
 
-  async #runAll<Query extends EpochAwareQuery, Result>(
+  #runAll<Query extends EpochAwareQuery, Result>(
     queries: readonly Query[],
     runQuery: (partition: TimeSearchablePartition, query: Query) => Promise<Result>,
   ): Promise<(Result | StratalogError)[]> {
-    const results: (Result | StratalogError)[] = []
-    await mapConcurrently(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
+    return mapConcurrently(queries, CONCURRENT_QUERIES, async (query) => {
       try {
-        const partition = this.#findPartition(query)
-        if (isStratalogError(partition)) throw partition
-        const fault = partition.records.fault(query.leaderEpoch)
-        if (fault !== null) throw fault
-        results[index] = await runQuery(partition, query)
+        const partition = orThrow(this.#findPartition(query))
+        orThrow(partition.records.fault(query.leaderEpoch))
+        return await runQuery(partition, query)
       } catch (error) {
-        results[index] = this.#toClientError(error)
+        return this.#toClientError(error)
       }
     })
-    return results
   }
 }
 

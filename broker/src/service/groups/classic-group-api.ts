@@ -29,7 +29,7 @@ import type {
 import { committedOffsetResult } from '../../coordinator/consumer-groups/offsets.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { resultOrError } from '../../runtime/result-or-error.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import { deniedOffsetResults, type GroupAuthorizer } from '../security/group-authorizer.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -158,8 +158,8 @@ export class ClassicGroupApi {
   ): Promise<readonly OffsetResult[]> {
     const { coordinator, authorizer } = this.#options
     authorizer.assert(context, 'read', groupId)
-    const byAuthorization = await authorizer.splitByAuthorization(context, 'read', offsets)
-    return await commitAuthorizedOffsets(coordinator.topics, offsets, byAuthorization, async (commits) => {
+    const { denied } = await authorizer.splitByAuthorization(context, 'read', offsets)
+    return await commitAuthorizedOffsets(coordinator.topics, offsets, denied, async (commits) => {
       if (commits.length === 0) return []
       const committed = await resultOrError(async () => {
         const transaction = (await joinTransaction?.()) ?? null
@@ -232,8 +232,7 @@ export class ClassicGroupApi {
   async describeServerAssigned(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
     const { coordinator, authorizer } = this.#options
     authorizer.assert(context, 'describe', groupId)
-    const groupIdError = checkGroupId(groupId)
-    if (groupIdError !== null) throw groupIdError
+    orThrow(checkGroupId(groupId))
     const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
     if (group.isClassic || group.protocolType === '')
       throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} does not use the consumer group protocol`)

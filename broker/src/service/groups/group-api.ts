@@ -149,8 +149,7 @@ export class GroupApi {
   /** Returns one result per offset, in order. */
   async commitOffsets(context: RequestContext, commit: GroupCommit): Promise<readonly OffsetResult[]> {
     const [results] = await this.commitGroups(context, [commit])
-    if (results instanceof StratalogError) throw results
-    return results!
+    return orThrow(results!)
   }
 
   /**
@@ -170,11 +169,7 @@ export class GroupApi {
       allowed.flatMap(({ offsets }) => offsets),
     )
     const commit = ({ groupId, member, offsets, transaction }: GroupCommit): Promise<readonly OffsetResult[]> => {
-      const byAuthorization = {
-        allowed: denied.size === 0 ? offsets : offsets.filter((each) => !denied.has(each)),
-        denied,
-      }
-      return commitAuthorizedOffsets(coordinator.topics, offsets, byAuthorization, (allowedCommits) =>
+      return commitAuthorizedOffsets(coordinator.topics, offsets, denied, (allowedCommits) =>
         this.#run(context, groupId, (shard, nowMs) =>
           shard.offsets.commit(groupId, member, allowedCommits, nowMs, transaction),
         ),
@@ -306,15 +301,10 @@ export class GroupApi {
     const problems = [...errors]
     const groupsOfTopic = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
     await mapConcurrently(groupsOfTopic, CONCURRENT_REQUESTS, async ({ groupId }) => {
-      try {
-        const offsets = await this.locator.offsetsOf(groupId)
-        const committed = offsets.find((each) => each.topic === topic && each.partition === partition)
-        if (committed !== undefined && committed.offset >= 0)
-          readers.push({ groupId, committedOffset: committed.offset })
-      } catch (error) {
-        if (!isStratalogError(error)) throw error
-        problems.push(error)
-      }
+      const offsets = await resultOrError(() => this.locator.offsetsOf(groupId))
+      if (isStratalogError(offsets)) return void problems.push(offsets)
+      const committed = offsets.find((each) => each.topic === topic && each.partition === partition)
+      if (committed !== undefined && committed.offset >= 0) readers.push({ groupId, committedOffset: committed.offset })
     })
     return { readers: readers.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)), problems }
   }

@@ -90,19 +90,15 @@ export class GroupChanges {
   ): Promise<readonly OffsetChange[]> {
     this.#validateAndAuthorize(context, 'read', groupId)
     if (to.kind === 'group') this.#validateAndAuthorize(context, 'describe', to.groupId)
+    const reset = (partitions: PartitionsByTopic) =>
+      this.#forwardToCoordinator({ kind: 'reset', groupId, partitions, to, dryRun })
     if (topics !== null) {
-      const partitions = await this.#resolvePartitions(context, topics)
-      return (await this.#forwardToCoordinator({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
-        this.#toOffsetChange(each),
-      )
+      return (await reset(await this.#resolvePartitions(context, topics))).map((each) => this.#toOffsetChange(each))
     }
     const committed = await this.#committedPartitions(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
     const { authorizer } = this.#options
     const partitions = committed.filter(([id]) => authorizer.readAuthorizationError(context, id) === null)
-    const results =
-      partitions.length === 0
-        ? []
-        : await this.#forwardToCoordinator({ kind: 'reset', groupId, partitions, to, dryRun })
+    const results = partitions.length === 0 ? [] : await reset(partitions)
     const deniedResults = committed.flatMap(([id, list]) => {
       const denial = authorizer.readAuthorizationError(context, id)
       const isReported = denial !== null && authorizer.isVisible(context, { topicId: Buffer.from(id, 'hex') })
@@ -112,8 +108,7 @@ export class GroupChanges {
   }
 
   #validateAndAuthorize(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
-    const error = checkOptionalGroupId(groupId)
-    if (error !== null) throw error
+    orThrow(checkOptionalGroupId(groupId))
     this.#options.authorizer.assert(context, operation, groupId)
   }
 
@@ -126,10 +121,7 @@ export class GroupChanges {
     return named.map(({ partitions, ...name }) => {
       const topic = orThrow(findTopic(coordinator.topics, name))
       const chosen = partitions ?? Array.from({ length: topic.partitionCount }, (_, partition) => partition)
-      for (const partition of chosen) {
-        const error = checkPartition(topic, partition)
-        if (error !== null) throw error
-      }
+      for (const partition of chosen) orThrow(checkPartition(topic, partition))
       return [topic.topicId, [...chosen]]
     })
   }
@@ -138,8 +130,7 @@ export class GroupChanges {
     const byTopic = new Map<string, Set<number>>()
     for (const groupId of groupIds) {
       for (const { topicId, partition } of await this.#options.locator.offsetsOf(groupId)) {
-        const id = topicIdToHex(topicId)
-        byTopic.set(id, (byTopic.get(id) ?? new Set()).add(partition))
+        byTopic.getOrInsert(topicIdToHex(topicId), new Set()).add(partition)
       }
     }
     return Array.from(byTopic, ([topicId, partitions]) => [topicId, [...partitions]])

@@ -1,5 +1,5 @@
 /** Converts group descriptions and offsets to the protobuf messages that gRPC clients and peers use. */
-import { stratalog, toErrorDetail } from '@stratalog/proto'
+import { nameOfCode, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import type { OffsetResult } from './group-topics.ts'
@@ -14,8 +14,7 @@ const GROUP_STATES: Readonly<Record<GroupStateName, stratalog.v1.GroupState>> = 
 
 /** Null for a protobuf state that has no Stratalog equivalent. */
 export function groupStateName(state: stratalog.v1.GroupState): GroupStateName | null {
-  const names = Object.keys(GROUP_STATES) as GroupStateName[]
-  return names.find((name) => GROUP_STATES[name] === state) ?? null
+  return nameOfCode(GROUP_STATES, state)
 }
 
 export function groupListMessage({ groups, errors }: GroupList): stratalog.v1.ListGroupsResponse.$Properties {

@@ -137,10 +137,11 @@ export class GroupProgressReader {
     const times = new Map<string, number | null>()
     const missing = new Map<string, PositionQuery>()
     for (const each of lagging) {
+      const { topicId, partition, offset } = each
       const key = recordKey(each)
       const known = this.#recordTimes.get(key)
       if (known !== undefined) times.set(key, known)
-      else if (missing.size < TIMESTAMP_READS_MAX) missing.set(key, { ...locationOf(each), timestampMs: null })
+      else if (missing.size < TIMESTAMP_READS_MAX) missing.set(key, { topicId, partition, offset, timestampMs: null })
     }
     const results = missing.size === 0 ? [] : await this.#options.positions.query([...missing.values()])
     for (const [i, key] of [...missing.keys()].entries()) {
@@ -215,14 +216,6 @@ function laggingPartitionsOf(
     const lagRecords = end.visibleEnd - Math.max(end.logStartOffset, each.offset)
     return lagRecords > 0 ? [{ ...each, lagRecords }] : []
   })
-}
-
-function locationOf({
-  topicId,
-  partition,
-  offset,
-}: GroupOffset): Pick<PositionQuery, 'topicId' | 'partition' | 'offset'> {
-  return { topicId, partition, offset }
 }
 
 function partitionKey({ topicId, partition }: Pick<GroupOffset, 'topicId' | 'partition'>): string {

@@ -23,40 +23,20 @@ export interface GroupCommit {
   readonly transaction: TransactionId | null
 }
 
-interface PlannedCommits {
-  /** The commits for topics and partitions that exist. */
-  readonly commits: readonly OffsetCommit[]
-  /**
-   * Returns one result per offset, in order.
-   * @param committed the results of `commits`.
-   */
-  resultsOf(committed: readonly CommittedOffset[]): OffsetResult[]
-}
-
 /**
- * Commits the offsets that the caller is authorized for. `allowed` holds those offsets, and `denied` maps each of the
- * others to its authorization error.
+ * Commits the offsets that the caller is authorized for. `denied` maps each of the others to its authorization error.
  * @returns one result per offset, in order.
  */
 export async function commitAuthorizedOffsets(
   topics: TopicCatalog,
   offsets: readonly NamedOffset[],
-  { allowed, denied }: TopicsByAuthorization<NamedOffset>,
+  denied: TopicsByAuthorization<NamedOffset>['denied'],
   commit: (commits: readonly OffsetCommit[]) => Promise<readonly CommittedOffset[]>,
 ): Promise<readonly OffsetResult[]> {
-  const { commits, resultsOf } = planCommits(topics, allowed)
-  const results = resultsOf(await commit(commits))
-  if (denied.size === 0) return results
-  const allowedResults = results.values()
-  return offsets.map((each) => {
-    const error = denied.get(each)
-    return error === undefined ? allowedResults.next().value! : failedOffset(each, each.partition, error)
-  })
-}
-
-function planCommits(topics: TopicCatalog, offsets: readonly NamedOffset[]): PlannedCommits {
   const commits: OffsetCommit[] = []
-  const results = offsets.map((requested): OffsetResult | null => {
+  const failures = offsets.map((requested): OffsetResult | null => {
+    const denial = denied.get(requested)
+    if (denial !== undefined) return failedOffset(requested, requested.partition, denial)
     const topic = findTopic(topics, requested)
     if (topic instanceof StratalogError) return failedOffset(requested, requested.partition, topic)
     const error = checkPartition(topic, requested.partition)
@@ -70,11 +50,6 @@ function planCommits(topics: TopicCatalog, offsets: readonly NamedOffset[]): Pla
     }
     return null
   })
-  return {
-    commits,
-    resultsOf: (committed) => {
-      const remaining = committed.values()
-      return results.map((result) => result ?? offsetResult(remaining.next().value!, topics))
-    },
-  }
+  const committed = (await commit(commits)).values()
+  return failures.map((failure) => failure ?? offsetResult(committed.next().value!, topics))
 }

@@ -2,7 +2,9 @@
  * Resets the committed offsets of an empty group, on its coordinator. A partition that cannot be reset keeps its offset
  * and gets an error in its result; the others are still reset.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -31,12 +33,7 @@ export interface OffsetResetResult extends TopicRef {
   readonly error: StratalogError | null
 }
 
-interface PartitionId {
-  readonly topicId: string
-  readonly partition: number
-}
-
-interface PlannedReset extends PartitionId {
+interface PlannedReset extends TopicIdPartition {
   /** The committed offset before the reset; -1 if there was none. */
   readonly from: number
   readonly to: number | StratalogError
@@ -123,7 +120,7 @@ export class OffsetResets {
   }
 }
 
-interface PartitionOffset extends PartitionId {
+interface PartitionOffset extends TopicIdPartition {
   readonly offset: number
 }
 
@@ -139,7 +136,7 @@ function withoutRetry(error: unknown, groupId: string): unknown {
   return new StratalogError('REQUEST_TIMED_OUT', text, { hint, cause: error })
 }
 
-function partitionsOf(partitions: readonly PartitionId[]): Assignment {
+function partitionsOf(partitions: readonly TopicIdPartition[]): Assignment {
   return assignmentOf(partitions.map(({ topicId, partition }) => [topicId, [partition]]))
 }
 
@@ -200,6 +197,6 @@ function checkNumber(field: string, value: number, min: number): void {
   throw invalidField(field, text)
 }
 
-function keyOf({ topicId, partition }: PartitionId): string {
+function keyOf({ topicId, partition }: TopicIdPartition): string {
   return `${topicId}-${partition}`
 }

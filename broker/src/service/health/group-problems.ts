@@ -14,19 +14,12 @@ const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
   const stuck = groups.flatMap((group) => stuckProblems(group, nowMs))
+  const ofKind = (wanted: Problem['kind']): Problem[] => stuck.filter(({ kind }) => kind === wanted)
+  const empty = groups.flatMap((group) => emptyGroupProblems(group, nowMs))
   return [
-    ...summarizeIfMany(
-      stuck.filter(({ kind }) => kind === 'stuck-group'),
-      'are stuck',
-    ),
-    ...summarizeIfMany(
-      stuck.filter(({ kind }) => kind === 'lagging-group'),
-      'make no progress',
-    ),
-    ...summarizeIfMany(
-      groups.flatMap((group) => emptyGroupProblems(group, nowMs)),
-      'have no members but have unread records',
-    ),
+    ...summarizeIfMany(ofKind('stuck-group'), 'are stuck'),
+    ...summarizeIfMany(ofKind('lagging-group'), 'make no progress'),
+    ...summarizeIfMany(empty, 'have no members but have unread records'),
   ]
 }
 

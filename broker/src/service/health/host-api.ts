@@ -5,6 +5,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { list } from '../../metadata/metadata-codec.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { current } from '../../runtime/live.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { type HostInfo, readHostInfo } from './host-info.ts'
@@ -73,15 +74,11 @@ export class HostApi {
   async #requestHost(brokerId: number): Promise<HostsDescription['hosts'][number]> {
     const { requests, clock } = this.#broker
     const startedMs = clock.monotonicMs()
-    try {
-      const info = await requests.send(brokerId, HOST_INFO_REQUEST, null)
-      const roundTripMs = clock.monotonicMs() - startedMs
-      // A broker reads its clock just before it responds, so only the return trip has elapsed since.
-      const clockAheadMs = info.nowMs - (clock.nowMs() - roundTripMs / 2)
-      return { brokerId, roundTripMs, clockAheadMs, info }
-    } catch (error) {
-      if (isStratalogError(error)) return { brokerId, error }
-      throw error
-    }
+    const info = await resultOrError(() => requests.send(brokerId, HOST_INFO_REQUEST, null))
+    if (isStratalogError(info)) return { brokerId, error: info }
+    const roundTripMs = clock.monotonicMs() - startedMs
+    // A broker reads its clock just before it responds, so only the return trip has elapsed since.
+    const clockAheadMs = info.nowMs - (clock.nowMs() - roundTripMs / 2)
+    return { brokerId, roundTripMs, clockAheadMs, info }
   }
 }

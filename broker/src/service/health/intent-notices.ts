@@ -183,10 +183,7 @@ function groupByValue<T>(
   textOf: (each: T) => string,
 ): Map<string, number[]> {
   const brokerIdsByValue = new Map<string, number[]>()
-  for (const [brokerId, each] of byBroker) {
-    const value = textOf(each)
-    brokerIdsByValue.set(value, [...(brokerIdsByValue.get(value) ?? []), brokerId])
-  }
+  for (const [brokerId, each] of byBroker) brokerIdsByValue.getOrInsert(textOf(each), []).push(brokerId)
   return brokerIdsByValue
 }
 

@@ -36,13 +36,11 @@ export function intentProblems(
     // Without free moves, no time is spent on choosing any.
     movesMax: 0,
   })
-  const byCause = new Map<string, Difference[]>()
-  for (const planned of differences) {
-    const difference = { ...planned, obstacle: planned.obstacle ?? moveObstacle(image, planned, context) }
-    const cause = `${difference.kind} ${difference.obstacle}`
-    if (!byCause.has(cause)) byCause.set(cause, [])
-    byCause.get(cause)!.push(difference)
-  }
+  const explained = differences.map((each) => ({
+    ...each,
+    obstacle: each.obstacle ?? moveObstacle(image, each, context),
+  }))
+  const byCause = Map.groupBy(explained, ({ kind, obstacle }) => `${kind} ${obstacle}`)
   return Array.from(byCause.values(), (group) => problemOf(image, group))
 }
 

@@ -69,11 +69,7 @@ export function findPartitionCauses(
   const outages = mergeOutages(down, [...leaderless.map((each) => replicaBrokersIn(each, down)), lostControllers])
   for (const id of lostControllers) outages.get(id)!.stopsController = true
   const impactByBroker = new Map<number, Impact>()
-  const impactOf = (brokerId: number): Impact => {
-    const impact = impactByBroker.get(brokerId) ?? noImpact()
-    impactByBroker.set(brokerId, impact)
-    return impact
-  }
+  const impactOf = (brokerId: number): Impact => impactByBroker.getOrInsertComputed(brokerId, noImpact)
   const failedBrokersByPartition = brokersByFailedPartition(brokers)
   const unexplainedLeaderless: PartitionStatus[] = []
   const unexplainedLagging = new Map<number, number>()
@@ -130,8 +126,7 @@ function brokersByFailedPartition(brokers: readonly BrokerStatus[]): ReadonlyMap
   const found = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
     for (const { topic, partition } of report?.health?.damaged ?? []) {
-      const key = topicPartitionKey(topic, partition)
-      found.set(key, [...(found.get(key) ?? []), brokerId])
+      found.getOrInsert(topicPartitionKey(topic, partition), []).push(brokerId)
     }
   }
   return found

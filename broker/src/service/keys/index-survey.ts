@@ -36,9 +36,9 @@ export class IndexSurvey {
   /** Resolves with KEY_INDEX_UNUSABLE or KEY_INDEX_NOT_READY, or with null if the topic can serve keys. */
   check(topic: TopicImage): Promise<StratalogError | null> {
     const { topicId } = topic
-    const check = this.#checks.get(topicId) ?? this.#check(topic).finally(() => this.#checks.delete(topicId))
-    this.#checks.set(topicId, check)
-    return check
+    return this.#checks.getOrInsertComputed(topicId, () =>
+      this.#check(topic).finally(() => this.#checks.delete(topicId)),
+    )
   }
 
   problems(): string[] {

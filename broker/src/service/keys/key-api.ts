@@ -152,8 +152,7 @@ export class KeyApi {
       const leaderId = errors.otherLeaderOf(topic.name, partition)
       try {
         if (leaderId === null || !isSmall) return await this.local.run(topic, request)
-        const permits = this.#forwarding.get(leaderId) ?? new Semaphore(FORWARDED_COUNT_MAX)
-        this.#forwarding.set(leaderId, permits)
+        const permits = this.#forwarding.getOrInsertComputed(leaderId, () => new Semaphore(FORWARDED_COUNT_MAX))
         return await permits.run(async () => {
           this.#authorize(caller, request)
           if (caller.signal.aborted) throw new StratalogError('CANCELLED')

@@ -1,8 +1,9 @@
 /** Converts requests for keys to and from the protobuf messages that gRPC clients and peers use. */
+
 import { bufferOf, type KeyIndexStatus, stratalog } from '@stratalog/proto'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import { DURABILITY, durabilityOf, toLogRecord } from '../plain-records/record-messages.ts'
+import { DURABILITY, durabilityOf, toLogRecord, toPlainRecord } from '../plain-records/record-messages.ts'
 import { protobufCodec } from '../protobuf-codec.ts'
 import { HISTORY_RECORDS_MAX, type KeyRequest, type KeyResponse } from './key-request.ts'
 
@@ -46,13 +47,7 @@ export function responseMessage(response: KeyResponse): stratalog.v1.KeyResponse
   const { partition, records, version, nextVersion, completeFrom, written } = response
   return {
     partition,
-    records: records.map(({ offset, timestamp, key, value, headers }) => ({
-      offset,
-      timestampMs: timestamp,
-      key,
-      value,
-      headers: [...headers],
-    })),
+    records: records.map(toPlainRecord),
     version: version === 'absent' ? null : version,
     nextVersion,
     completeFrom: completeFrom || null,

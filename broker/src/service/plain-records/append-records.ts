@@ -12,35 +12,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
 import { HEADER_COUNT_MAX, NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { findTopic } from '../../controller/commands.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import { SchemaViolationError } from '../../partition/schema-rule.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { outOfProduceMemory } from '../../runtime/capacities.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { IsServing } from '../leader-error-delay.ts'
-import { LEADERSHIP_ERRORS, type LeaderErrors } from '../leader-errors.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
+import { restating } from '../error-options.ts'
+import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
 import { timeoutOf } from '../produce/batch-appender.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { PRODUCE_RECORDS } from './peer-requests.ts'
 import type { PlainProduceRequest, PlainRecord, RecordResult } from './record-types.ts'
-
-export interface PlainAppenderOptions {
-  readonly registry: { get(topic: string, partition: number): Pick<Partition, 'produce' | 'state'> | StratalogError }
-  readonly isServing: IsServing
-  readonly image: () => MetadataImage
-  readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
-  readonly assertStarted: () => void
-  readonly clock: Pick<Clock, 'nowMs'>
-  readonly produceTimeoutDefaultMs: number
-  readonly produceTimeoutMaxMs: number
-  /** The broker-wide budget, used for records that other brokers forward. */
-  readonly produceBudget: ByteBudget
-}
 
 /** The records of a request that go to one partition. */
 interface PartitionBatch {
@@ -60,23 +43,22 @@ const RETRY_INTERVAL_MS = 50
 const RECORD_OVERHEAD_BYTES = 16
 
 export class PlainAppender {
-  readonly #options: PlainAppenderOptions
+  readonly #broker: ServiceContext
   #roundRobinCounter = 0
 
-  constructor(options: PlainAppenderOptions) {
-    this.#options = options
-    options.requests.serve(PRODUCE_RECORDS, (request) => {
-      options.assertStarted()
-      return this.append(options.produceBudget, request, false)
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    broker.requests.serve(PRODUCE_RECORDS, (request) => {
+      broker.assertStarted()
+      return this.append(broker.produceBudget, request, false)
     })
   }
 
   /** @param mayForward false for records that another broker has forwarded. */
   async append(budget: ByteBudget, request: PlainProduceRequest, mayForward = true): Promise<readonly RecordResult[]> {
     const { topic, records } = request
-    const timeoutMs = timeoutOf(request.timeoutMs, this.#options)
-    const found = findTopic(this.#options.image(), topic)
-    if (isStratalogError(found)) throw found
+    const timeoutMs = timeoutOf(request.timeoutMs, this.#broker)
+    const found = orThrow(findTopic(this.#broker.image(), topic))
     if (budget.isExhausted) throw outOfProduceMemory()
     const results = new Array<RecordResult>(records.length)
     const partitionBatches = this.#splitByPartition(request, found.partitions.length)
@@ -114,7 +96,7 @@ export class PlainAppender {
     { topic, partition: requestedPartition, records }: PlainProduceRequest,
     partitionCount: number,
   ): PartitionBatch[] {
-    const nowMs = this.#options.clock.nowMs()
+    const nowMs = this.#broker.clock.nowMs()
     const keylessPartition = this.#keylessPartition(topic, partitionCount)
     const partitionBatches = new Map<number, PartitionBatch>()
     for (const [index, record] of records.entries()) {
@@ -122,16 +104,7 @@ export class PlainAppender {
         requestedPartition ??
         record.partition ??
         (record.key ? partitionForKey(record.key, partitionCount) : keylessPartition)
-      let partitionBatch = partitionBatches.get(partition)
-      if (partitionBatch === undefined) {
-        partitionBatch = {
-          partition,
-          indexes: [],
-          timestamps: [],
-          builder: new RecordBatchBuilder({ initialBytes: 1024 }),
-        }
-        partitionBatches.set(partition, partitionBatch)
-      }
+      const partitionBatch = partitionBatches.getOrInsertComputed(partition, newPartitionBatch)
       const timestamp = timestampOf(record, index, nowMs)
       partitionBatch.indexes.push(index)
       partitionBatch.timestamps.push(timestamp)
@@ -148,7 +121,7 @@ export class PlainAppender {
     const first = this.#roundRobinCounter++ % partitionCount
     for (let step = 0; step < partitionCount; step++) {
       const partition = (first + step) % partitionCount
-      if (this.#options.isServing(topic, partition)) return partition
+      if (this.#broker.isServing(topic, partition)) return partition
     }
     return first
   }
@@ -162,7 +135,7 @@ export class PlainAppender {
     partitionBatch: PartitionBatch,
     budget: ByteBudget,
   ): Promise<readonly RecordResult[] | null> {
-    const { errors, requests } = this.#options
+    const { errors, requests } = this.#broker
     const { partition, indexes, timestamps, builder } = partitionBatch
     const leaderId = errors.otherLeaderOf(request.topic, partition)
     const bytes = builder.sizeBytes + RECORD_OVERHEAD_BYTES * indexes.length
@@ -186,7 +159,7 @@ export class PlainAppender {
     options: ProduceOptions,
     budget: ByteBudget,
   ): Promise<ProduceOutcome> {
-    const { registry, errors } = this.#options
+    const { registry, errors } = this.#broker
     const partition = isInternalTopic(topic) ? internalTopicError(topic) : registry.get(topic, partitionBatch.partition)
     if (isStratalogError(partition)) return { kind: 'error', error: markNotWritten(errors.of(partition)) }
     const state = partition.state()
@@ -203,13 +176,10 @@ export class PlainAppender {
 /** Marks a leadership error with `written: 'no'`: no write was attempted, so the records can safely be resent. */
 export function markNotWritten(error: StratalogError): StratalogError {
   if (!LEADERSHIP_ERRORS.has(error.code)) return error
-  const { code, message, topic, partition, leader, hint, metadata } = error
+  const { code, message, leader, metadata } = error
   return StratalogError.withoutStack(code, message, {
-    cause: error,
-    hint,
+    ...restating(error),
     metadata: { ...metadata, written: 'no' },
-    ...(topic === null ? {} : { topic }),
-    ...(partition === null ? {} : { partition }),
     ...(leader === null ? {} : { leader }),
   })
 }
@@ -248,4 +218,8 @@ export function inputOf({ key, value, headers }: PlainRecord, timestamp: number)
     headers: (headers ?? []).map((header) => ({ key: header.key ?? '', value: header.value ?? null })),
     timestamp,
   }
+}
+
+function newPartitionBatch(partition: number): PartitionBatch {
+  return { partition, indexes: [], timestamps: [], builder: new RecordBatchBuilder({ initialBytes: 1024 }) }
 }

@@ -7,6 +7,7 @@
  *          └─ led by others ── LeaderRecords, one per leader ─┴─ one response, when any of them has records
  * ```
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
@@ -17,7 +18,7 @@ import type { Interruption } from '../../security/call-authorization.ts'
 import { LEADERLESS_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 import type { RequestContext } from '../request-context.ts'
 import { FORWARDED_BYTES_MAX, LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
-import { LocalRecords, type LocalRecordsOptions } from './local-records.ts'
+import { dividedLimits, LocalRecords, type LocalRecordsOptions } from './local-records.ts'
 import { decodeRecords } from './record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 import {
@@ -154,7 +155,7 @@ export class RecordFetcher {
     const brokerParts = this.#groupByLeader(request.queries)
     const remoteCount = brokerParts.filter(({ leaderId }) => leaderId !== null).length
     if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
-    const dividedRequest = withDividedLimits(request, brokerParts.length)
+    const dividedRequest = { ...request, limits: dividedLimits(request.limits, brokerParts.length) }
     const remoteBytes = MEMORY_COPIES_PER_RECORD * Math.min(dividedRequest.limits.bytes, FORWARDED_BYTES_MAX)
     if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
     const responses = new Array<PartitionRecords>(request.queries.length)
@@ -222,18 +223,10 @@ export class RecordFetcher {
     const brokerParts = new Map<number | null, BrokerPart>()
     for (const [index, { topic, partition }] of queries.entries()) {
       const leaderId = this.#options.errors.otherLeaderOf(topic, partition)
-      const brokerPart = brokerParts.get(leaderId) ?? { leaderId, indexes: [] }
-      brokerPart.indexes.push(index)
-      brokerParts.set(leaderId, brokerPart)
+      brokerParts.getOrInsert(leaderId, { leaderId, indexes: [] }).indexes.push(index)
     }
     return [...brokerParts.values()]
   }
-}
-
-/** Divides the response limits among the queried brokers. */
-function withDividedLimits(request: RecordRequest, count: number): RecordRequest {
-  const { records, bytes } = request.limits
-  return { ...request, limits: { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) } }
 }
 
 /**

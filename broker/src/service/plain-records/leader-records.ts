@@ -5,11 +5,13 @@
  * The connection to the leader also carries heartbeats, so a response is limited to {@link FORWARDED_BYTES_MAX}. Long
  * polls wait at the leader. If the client stops waiting, a second peer request cancels the poll.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { LocalRecords } from './local-records.ts'
 import { CANCEL_FETCH_RECORDS, FETCH_RECORDS } from './peer-requests.ts'
 import { checkRecordRequest, type PartitionRecords, type RecordRequest } from './record-types.ts'
@@ -76,14 +78,9 @@ export class LeaderRecords {
     const waitId = this.#lastWaitId
     const timeoutMs = request.maxWaitMs + FETCH_RECORDS.timeoutMs
     const pending = this.#requests.send(leaderId, FETCH_RECORDS, { request: { ...request, limits }, waitId }, timeoutMs)
-    try {
-      const responses = await unlessAborted(pending, signal)
-      if (responses === null) void this.#requests.send(leaderId, CANCEL_FETCH_RECORDS, waitId).catch(() => {})
-      return responses
-    } catch (error) {
-      if (isStratalogError(error)) return error
-      throw error
-    }
+    const responses = await resultOrError(() => unlessAborted(pending, signal))
+    if (responses === null) void this.#requests.send(leaderId, CANCEL_FETCH_RECORDS, waitId).catch(() => {})
+    return responses
   }
 }
 

@@ -115,11 +115,7 @@ class QueryRead {
 
   constructor(
     query: RecordQuery,
-    {
-      isReplay,
-      isolation = 'committed',
-      isDecoded = false,
-    }: Pick<RecordRequest, 'isReplay' | 'isolation' | 'isDecoded'>,
+    { isReplay, isolation = 'committed', isDecoded = false }: RecordRequest,
     options: LocalRecordsOptions,
     parked: ParkedCursors,
   ) {
@@ -185,7 +181,7 @@ class QueryRead {
       return !this.isOutOfMemory
     }
     const options = {
-      limits: partitionCount === 1 ? responseLimits : limitsPerPartition(responseLimits, partitionCount),
+      limits: partitionCount === 1 ? responseLimits : dividedLimits(responseLimits, partitionCount),
       responseLimits,
       isOversizeAllowed: isResponseEmpty,
       isDecoded: this.#returnsDecodedRecords,
@@ -279,7 +275,7 @@ class ChangeWait {
   }
 }
 
-/** Divides the remaining limits evenly among `partitionCount` partitions, and returns the next partition's part. */
-function limitsPerPartition({ records, bytes }: RecordLimits, partitionCount: number): RecordLimits {
-  return { records: Math.ceil(records / partitionCount), bytes: Math.ceil(bytes / partitionCount) }
+/** Divides the remaining limits evenly among `count` partitions or brokers, and returns the next one's part. */
+export function dividedLimits({ records, bytes }: RecordLimits, count: number): RecordLimits {
+  return { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) }
 }

@@ -41,8 +41,7 @@ export class ParkedCursors {
     if (bytes > this.#bytesMax) return
     this.#remove(key)
     while (this.#bytes + bytes > this.#bytesMax) this.#remove(this.#parked.keys().next().value!)
-    const expiryMs = this.#expiryMs.get(cursor) ?? performance.now() + LIFETIME_MS
-    this.#expiryMs.set(cursor, expiryMs)
+    const expiryMs = this.#expiryMs.getOrInsert(cursor, performance.now() + LIFETIME_MS)
     const timer = setTimeout(() => this.#remove(key), Math.max(0, expiryMs - performance.now())).unref()
     this.#parked.set(key, { cursor, source, bytes, timer })
     this.#bytes += bytes

@@ -2,7 +2,7 @@
  * Converts plain records (individual records rather than encoded batches) to and from the protobuf messages that gRPC
  * clients and peers use.
  */
-import { bufferOf, fromErrorDetail, stratalog, toErrorDetail } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, nameOfCode, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
 import type { Acks, Durability } from '../../partition/produce-outcome.ts'
@@ -45,7 +45,7 @@ export function resultOf({ partition, offset, timestampMs, durability, error }: 
 }
 
 export function durabilityOf(durability: stratalog.v1.Durability): Durability | null {
-  return (Object.keys(DURABILITY) as Durability[]).find((name) => DURABILITY[name] === durability) ?? null
+  return nameOfCode(DURABILITY, durability)
 }
 
 const ACKS: Readonly<Record<Acks, stratalog.v1.Acks>> = {
@@ -164,4 +164,8 @@ export function toLogRecord({ offset, timestampMs, key, value, headers }: PlainR
     value: bufferOf(value),
     headers: (headers ?? []).map((header) => ({ key: header.key ?? '', value: bufferOf(header.value) })),
   }
+}
+
+export function toPlainRecord({ offset, timestamp, key, value, headers }: LogRecord): PlainRecord {
+  return { offset, timestampMs: timestamp, key, value, headers: headers as LogRecord['headers'][number][] }
 }

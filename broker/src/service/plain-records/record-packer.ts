@@ -3,16 +3,16 @@
  *
  * A broker otherwise never decodes the batches that it serves.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import {
   CorruptMessageError,
   type LogRecord,
-  type RecordHeader,
   type RecordView,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
 import { headerCountError, type RecordCursor } from './record-cursor.ts'
-import { encodeRecords, type PlainRecord, toLogRecord } from './record-messages.ts'
+import { encodeRecords, type PlainRecord, toLogRecord, toPlainRecord } from './record-messages.ts'
 import type { RecordLimits } from './record-types.ts'
 
 /** The bytes that are encoded at a time, in about half a millisecond. */
@@ -109,7 +109,7 @@ export class RecordPacker {
   #addRecord(record: RecordView): boolean {
     const error = headerCountError(record)
     if (error !== null) throw error
-    const plain = plainRecord(record)
+    const plain = toPlainRecord(record)
     const bytes = bytesOf(plain)
     const mayExceedLimit = this.recordCount === 0 && this.#isOversizeAllowed
     if (
@@ -137,10 +137,6 @@ export class RecordPacker {
     this.#stepRecords = []
     this.#stepBytes = 0
   }
-}
-
-function plainRecord({ offset, timestamp, key, value, headers }: RecordView): PlainRecord {
-  return { offset, timestampMs: timestamp, key, value, headers: headers as RecordHeader[] }
 }
 
 function bytesOf({ key, value, headers }: PlainRecord): number {

@@ -2,11 +2,12 @@
  * Request and response types for plain records: individual records rather than encoded batches, for clients that have
  * no client library.
  */
+
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
 import type { Acks, Durability } from '../../partition/produce-outcome.ts'
-import { invalidField } from '../invalid-field.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 
 export interface PlainRecord {
   readonly key?: Uint8Array | null
@@ -102,12 +103,8 @@ export function checkRecordRequest({ queries, limits, maxWaitMs }: RecordRequest
     const text = `partitions has ${queries.length} entries; it must have 1 to ${PARTITIONS_MAX}`
     throw invalidField('partitions', text)
   }
-  if (maxWaitMs > WAIT_MS_MAX) {
-    throw invalidField('max_wait_ms', `max_wait_ms is ${maxWaitMs}; at most ${WAIT_MS_MAX} is allowed`)
-  }
-  if (limits.bytes > BYTES_MAX) {
-    throw invalidField('max_bytes', `max_bytes is ${limits.bytes}; at most ${BYTES_MAX} is allowed`)
-  }
+  assertAtMost('max_wait_ms', maxWaitMs, WAIT_MS_MAX)
+  assertAtMost('max_bytes', limits.bytes, BYTES_MAX)
   const seen = new Set<string>()
   for (const query of queries) checkQuery(query, seen)
 }
@@ -125,4 +122,14 @@ function checkQuery({ topic, partition, topicId, offset, anchor, timestampMs }: 
   if (offset === null && anchor === null && timestampMs === null) {
     throw invalidField('position', `${name} has no position: set offset, anchor or timestamp_ms`)
   }
+}
+
+/** An empty topic id, which skips the id check. */
+export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()
+
+/** Requests the record at `offset`, or the next one if it has been removed. */
+export function singleRecordRequest(topic: string, partition: number, offset: number): RecordRequest {
+  const query = { topic, partition, topicId: ANY_TOPIC_ID, offset, anchor: null, timestampMs: null }
+  // The first record is always returned, regardless of the byte limit.
+  return { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
 }

@@ -13,12 +13,13 @@ import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
-import { invalidField } from '../invalid-field.ts'
+import { checkOptionalTopicId, invalidField } from '../invalid-field.ts'
 import type { ErrorCallback, LeaderErrorDelay } from '../leader-error-delay.ts'
 import { shiftTimestampsToTestClock } from '../passed-time.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import type { ClientSettings } from '../service-context.ts'
 
 export { INVALID_RECORDS_MAX, InvalidRecordsError } from '../../partition/invalid-records-error.ts'
 export type {
@@ -38,7 +39,9 @@ export interface NamedPartition {
   readonly topicId: Uint8Array
 }
 
-export interface BatchAppenderOptions {
+type ProduceTimeouts = Pick<ClientSettings, 'produceTimeoutDefaultMs' | 'produceTimeoutMaxMs'>
+
+export interface BatchAppenderOptions extends ProduceTimeouts {
   readonly access: AccessControl
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce'> | StratalogError
@@ -49,8 +52,6 @@ export interface BatchAppenderOptions {
   readonly clock: Pick<Clock, 'schedule' | 'nowMs' | 'aheadMs'>
   /** Counts rejected batches by error code. */
   readonly refusals: Map<string, number>
-  readonly produceTimeoutDefaultMs: number
-  readonly produceTimeoutMaxMs: number
 }
 
 /** A partition's delayed errors, and the results that are queued behind them. */
@@ -172,9 +173,7 @@ export class BatchAppender {
     this.#options.errorDelay.report(error, report)
     if (isReported) return
     isDelayed = true
-    const delayed = this.#delayed.get(keyOf(target)) ?? { count: 0, queuedResults: [] }
-    delayed.count++
-    this.#delayed.set(keyOf(target), delayed)
+    this.#delayed.getOrInsert(keyOf(target), { count: 0, queuedResults: [] }).count++
   }
 
   #deliverInOrder(target: NamedPartition, deliver: () => void): void {
@@ -197,20 +196,15 @@ export class BatchAppender {
  */
 export function timeoutOf(
   timeoutMs: number,
-  {
-    produceTimeoutDefaultMs,
-    produceTimeoutMaxMs,
-  }: Pick<BatchAppenderOptions, 'produceTimeoutDefaultMs' | 'produceTimeoutMaxMs'>,
+  { produceTimeoutDefaultMs, produceTimeoutMaxMs }: ProduceTimeouts,
 ): number {
   return Math.min(timeoutMs === 0 ? produceTimeoutDefaultMs : timeoutMs, produceTimeoutMaxMs)
 }
 
 function validateBatchRequest({ topic, topicId }: NamedPartition, batch: Buffer): StratalogError | null {
   if (topic === '') return invalidField('topic', 'a batch has no topic name')
-  if (topicId.length !== 0 && topicId.length !== 16) {
-    return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
-  }
-  return batch.length === 0 ? invalidField('record_batch', `a batch for ${topic} has no bytes`) : null
+  const error = checkOptionalTopicId(topicId)
+  return error ?? (batch.length === 0 ? invalidField('record_batch', `a batch for ${topic} has no bytes`) : null)
 }
 
 function keyOf({ topic, partition }: NamedPartition): string {

@@ -1,27 +1,14 @@
 /** The client write API: whole record batches, or plain records that the broker batches. */
+
 import { StratalogError } from '@stratalog/proto'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { ProducerIdentity } from '../../controller/producer-ids.ts'
-import type { Partition } from '../../partition/partition.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { CLUSTER, type RequiredPermission } from '../../security/access-control.ts'
-import { PlainAppender, type PlainAppenderOptions } from '../plain-records/append-records.ts'
+import { PlainAppender } from '../plain-records/append-records.ts'
 import type { PlainProduceRequest, RecordResult } from '../plain-records/record-types.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { BatchAppender, type BatchAppenderOptions } from './batch-appender.ts'
-
-export interface ProduceApiOptions
-  extends Omit<PlainAppenderOptions, 'registry'>,
-    Omit<BatchAppenderOptions, 'refusals' | 'image'> {
-  readonly registry: {
-    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce' | 'state'> | StratalogError
-  }
-  readonly controller: () => Pick<ControllerClient, 'producerIds'>
-  readonly quotas: Pick<Quotas, 'writeMeters' | 'admitWrite'>
-  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
-}
 
 /** Either permission allows a client to obtain a producer id. */
 export const PRODUCER_PERMISSIONS: readonly RequiredPermission[] = [
@@ -32,10 +19,10 @@ export const PRODUCER_PERMISSIONS: readonly RequiredPermission[] = [
 export class ProduceApi {
   /** The number of batches rejected since startup, by error code. */
   readonly rejectionCounts: Map<string, number> = new Map()
-  readonly #options: ProduceApiOptions & BatchAppenderOptions
+  readonly #options: ServiceContext & BatchAppenderOptions
   readonly #plainAppender: PlainAppender
 
-  constructor(options: ProduceApiOptions) {
+  constructor(options: ServiceContext) {
     this.#options = { ...options, refusals: this.rejectionCounts }
     this.#plainAppender = new PlainAppender(options)
   }

@@ -8,6 +8,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { StoredRange } from '../../partition/restore-path.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -44,9 +45,7 @@ export class RestoreApi {
     const { produceBudget } = context.connection
     produceBudget.acquire(batches.length)
     try {
-      const found = registry.get(topic, partition, topicId)
-      if (isStratalogError(found)) throw found
-      return await found.restore(range)
+      return await orThrow(registry.get(topic, partition, topicId)).restore(range)
     } catch (error) {
       throw isStratalogError(error) ? errors.of(error) : error
     } finally {

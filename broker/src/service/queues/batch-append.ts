@@ -5,8 +5,9 @@
 
 import * as v from '@badrap/valita'
 import { isStratalogError } from '@stratalog/proto'
-import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
+import type { ProduceOutcome, ProduceSuccess } from '../../partition/produce-outcome.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { headAndBytesCodec } from '../head-and-bytes-codec.ts'
 import type { ServiceContext } from '../service-context.ts'
 
 export interface TargetPartition {
@@ -22,33 +23,24 @@ interface AppendRequest extends TargetPartition {
   readonly batch: Buffer
 }
 
+type Appended = Pick<ProduceSuccess, 'baseOffset'>
+
 const TIMEOUT_MS = 10_000
-const LENGTH_PREFIX_BYTES = 4
-const targetSchema = v.object({
-  topic: v.string(),
-  topicId: v.string(),
-  partition: v.number(),
-  extraBytes: v.number().optional(),
-})
+
+const TARGET_AND_BATCH = headAndBytesCodec(
+  v.object({ topic: v.string(), topicId: v.string(), partition: v.number(), extraBytes: v.number().optional() }),
+)
 
 /** Encoded as a length-prefixed JSON object followed by the batch. */
-const APPEND_BATCH: PeerRequestType<AppendRequest, { readonly baseOffset: number }> = {
+const APPEND_BATCH: PeerRequestType<AppendRequest, Appended> = {
   kind: 'append-batch',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ batch, ...target }) => {
-      const head = jsonBody(targetSchema).encode(target)
-      const length = Buffer.alloc(LENGTH_PREFIX_BYTES)
-      length.writeUInt32BE(head.length)
-      return Buffer.concat([length, head, batch])
-    },
-    decode: (bytes) => {
-      const headEnd = LENGTH_PREFIX_BYTES + bytes.readUInt32BE(0)
+    encode: ({ batch, ...head }) => TARGET_AND_BATCH.encode({ head, bytes: batch }),
+    decode: (body) => {
+      const { head, bytes } = TARGET_AND_BATCH.decode(body)
       // The batch is copied, because the leader modifies it in place.
-      return {
-        ...jsonBody(targetSchema).decode(bytes.subarray(LENGTH_PREFIX_BYTES, headEnd)),
-        batch: Buffer.from(bytes.subarray(headEnd)),
-      }
+      return { ...head, batch: Buffer.from(bytes) }
     },
   },
   response: jsonBody(v.object({ baseOffset: v.number() })),
@@ -63,20 +55,14 @@ export class BatchAppend {
   }
 
   /** Resolves with the batch's offset when it is committed. Errors: any error from the partition or its leader. */
-  async append(target: TargetPartition, batch: Buffer): Promise<{ readonly baseOffset: number }> {
+  async append(target: TargetPartition, batch: Buffer): Promise<Appended> {
     const { errors, requests } = this.#broker
     const leaderId = errors.otherLeaderOf(target.topic, target.partition)
     if (leaderId === null) return await this.#produce({ ...target, batch: Buffer.from(batch) })
     return await requests.send(leaderId, APPEND_BATCH, { ...target, batch })
   }
 
-  async #produce({
-    topic,
-    topicId,
-    partition,
-    batch,
-    extraBytes = 0,
-  }: AppendRequest): Promise<{ readonly baseOffset: number }> {
+  async #produce({ topic, topicId, partition, batch, extraBytes = 0 }: AppendRequest): Promise<Appended> {
     const { registry, errors } = this.#broker
     const found = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
     if (isStratalogError(found)) throw errors.of(found)

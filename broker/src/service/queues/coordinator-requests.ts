@@ -18,19 +18,18 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorName> = new Set<ErrorName>([
 const RETRY_TIMEOUT_MS = 10_000
 const RETRY_MS = 50
 
+type Locator = Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>
+
 interface RequestOptions {
   readonly timeoutMs?: number
   readonly isRepeatable?: boolean
 }
 
 export class CoordinatorRequests {
-  readonly #locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>
+  readonly #locator: Locator
   readonly #requests: Pick<PeerRequests, 'send'>
 
-  constructor(
-    locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>,
-    requests: Pick<PeerRequests, 'send'>,
-  ) {
+  constructor(locator: Locator, requests: Pick<PeerRequests, 'send'>) {
     this.#locator = locator
     this.#requests = requests
   }

@@ -8,10 +8,12 @@
  *   dead-letter topic to do so.
  * - For any other topic, the worker itself needs the permission.
  */
+
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { JobResult } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { type AccessCaller, type AccessControl, CLUSTER, creationPermissions } from '../../security/access-control.ts'
 
 export interface DeadLetterAccessOptions {
@@ -86,8 +88,7 @@ export class DeadLetterAccess {
     const alternatives = this.#exists(deadLetterTopic)
       ? [...creationPermissions(deadLetterTopic), write]
       : creationPermissions(deadLetterTopic)
-    const denial = this.#options.access.authorizationErrorUnlessAny(caller, alternatives)
-    if (denial !== null) throw denial
+    orThrow(this.#options.access.authorizationErrorUnlessAny(caller, alternatives))
   }
 
   /** Whether {@link assertConfigurable} would accept queue settings from this caller. A denial is not audited. */

@@ -1,4 +1,5 @@
 /** Converts a failed job to a dead letter by adding headers, and back for a redrive (a return to its queue). */
+
 import {
   DEAD_LETTER_HEADER_PREFIX,
   DEAD_LETTER_HEADERS,
@@ -10,7 +11,7 @@ import {
 import type { RecordHeader } from '@stratalog/proto/records'
 import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/queues/priorities.ts'
 import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
-import { type JobRecord, withHeader } from './delayed-job-check.ts'
+import { headerText, type JobRecord, withHeader } from './delayed-job-check.ts'
 
 /**
  * The settings of a dead-letter topic. Retention is long, to give an operator time to act. Dead letters that the broker
@@ -79,27 +80,23 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
   const keptHeaders = headers.filter(
     (header, index) => index < removalStartIndex || !header.key.startsWith(DEAD_LETTER_HEADER_PREFIX),
   )
-  const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
+  const partition = Number(headerText(headers, DEAD_HEADERS.partition) ?? 0)
   let job = withHeader(
     { key, value, headers: keptHeaders, priority: priorityOf(keptHeaders, partition) },
     JOB_HEADERS.redriven,
     queue,
   )
-  const group = textOf(headers, DEAD_HEADERS.group)
+  const group = headerText(headers, DEAD_HEADERS.group)
   // A negative partition means that the queue rejected the job. No group has seen it, so it goes to all groups.
   if (!group || partition < 0) return job
   const [originalId] = jobIdOf(queue + DEAD_SUFFIX, '', headers).split('/')
   job = withHeader(job, JOB_HEADERS.originalId, originalId!)
   // Deliver the job only to the group in which it failed. A group named after the queue follows the queue's new name.
-  return withHeader(job, JOB_HEADERS.onlyGroup, group === textOf(headers, DEAD_HEADERS.topic) ? queue : group)
+  return withHeader(job, JOB_HEADERS.onlyGroup, group === headerText(headers, DEAD_HEADERS.topic) ? queue : group)
 }
 
 function priorityOf(headers: readonly RecordHeader[], partition: number): number {
-  const name = textOf(headers, JOB_HEADERS.priority) ?? ''
+  const name = headerText(headers, JOB_HEADERS.priority) ?? ''
   if (Object.hasOwn(PRIORITIES, name)) return PRIORITIES[name as Priority]
   return Number.isInteger(partition) && partition > 0 && partition < PRIORITY_COUNT ? partition : PRIORITIES.normal
-}
-
-function textOf(headers: readonly RecordHeader[], name: string): string | undefined {
-  return headers.findLast(({ key }) => key === name)?.value?.toString()
 }

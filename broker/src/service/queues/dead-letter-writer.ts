@@ -1,8 +1,10 @@
 /** Writes failed jobs to the dead-letter topic, retrying indefinitely. */
+
 import { InvariantError } from '@stratalog/proto'
 import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { DeadJob, JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { Semaphore } from '../../runtime/semaphore.ts'
 
 export interface DeadLetterWriterOptions {
   /** Writes a job to the dead-letter topic. Rejects if the write may have failed. */
@@ -32,9 +34,7 @@ const BACKOFF = { initialMs: 1000, maxMs: 60_000 }
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions
   readonly #pendingWrites = new Set<Promise<void>>()
-  /** Callbacks that start the writes waiting for a slot, oldest first. */
-  readonly #waiting = new Set<() => void>()
-  #inFlightCount = 0
+  readonly #writeSlots = new Semaphore(WRITES_IN_FLIGHT_MAX)
   #nextWarningMs = Number.NEGATIVE_INFINITY
 
   constructor(options: DeadLetterWriterOptions) {
@@ -53,39 +53,28 @@ export class DeadLetterWriter {
   }
 
   async #writeDeadLetter(dead: DeadJob): Promise<void> {
-    const { writeDeadLetter, read, onWritten, sleep, isStopped } = this.#options
+    const { sleep, isStopped } = this.#options
     for (let attempt = 1; !isStopped(); attempt++) {
-      if (this.#inFlightCount < WRITES_IN_FLIGHT_MAX) this.#inFlightCount++
-      else await new Promise<void>((resolve) => this.#waiting.add(resolve))
-      try {
-        if (isStopped()) return
-        const content = dead.content ?? (await read(dead.delivery))
-        // Null means that retention has already deleted the job.
-        if (content) await writeDeadLetter(dead, content)
-        if (content !== undefined) {
-          onWritten(dead)
-          return
-        }
-      } catch (error) {
-        if (error instanceof InvariantError) throw error
-        this.#warn(error)
-      } finally {
-        // Release the slot before the backoff, so that jobs that keep failing do not block the others.
-        this.#releaseSlot()
-      }
+      if (await this.#writeSlots.run(async () => isStopped() || (await this.#tryWrite(dead)))) return
+      // The slot is released before the backoff, so that jobs that keep failing do not block the others.
       await sleep(exponentialDelayMs(attempt, BACKOFF))
     }
   }
 
-  /** Passes the slot on directly, so that a new write cannot overtake a waiting one. */
-  #releaseSlot(): void {
-    const [start] = this.#waiting
-    if (start === undefined) {
-      this.#inFlightCount--
-      return
+  /** Returns false if the write must be repeated. */
+  async #tryWrite(dead: DeadJob): Promise<boolean> {
+    const { writeDeadLetter, read, onWritten } = this.#options
+    try {
+      const content = dead.content ?? (await read(dead.delivery))
+      // Null means that retention has already deleted the job.
+      if (content) await writeDeadLetter(dead, content)
+      if (content !== undefined) onWritten(dead)
+      return content !== undefined
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      this.#warn(error)
+      return false
     }
-    this.#waiting.delete(start)
-    start()
   }
 
   #warn(error: unknown): void {

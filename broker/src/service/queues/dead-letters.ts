@@ -67,26 +67,15 @@ export class DeadLetters {
   }
 
   async #ensureTopic(name: string): Promise<TopicImage> {
-    const { lookup } = this.#options
-    try {
-      return await lookup.topic(name)
-    } catch (error) {
-      if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
-      await this.#create(name)
-      return await lookup.topic(name)
-    }
-  }
-
-  /** Creates the topic. Concurrent callers share one request. */
-  async #create(topic: string): Promise<void> {
-    const creating =
-      this.#creating.get(topic) ??
-      this.#options.topics.ensure(topic, 1, new Map(Object.entries(DEAD_LETTER_TOPIC_CONFIGS)))
-    this.#creating.set(topic, creating)
-    try {
-      await creating
-    } finally {
-      this.#creating.delete(topic)
-    }
+    const { lookup, topics, queueTopics } = this.#options
+    const existing = await queueTopics.find(name)
+    if (existing !== null) return existing
+    // Concurrent callers share one request.
+    await this.#creating.getOrInsertComputed(name, () =>
+      topics
+        .ensure(name, 1, new Map(Object.entries(DEAD_LETTER_TOPIC_CONFIGS)))
+        .finally(() => this.#creating.delete(name)),
+    )
+    return await lookup.topic(name)
   }
 }

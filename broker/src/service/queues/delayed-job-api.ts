@@ -11,7 +11,7 @@ import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { SchemaViolationError, schemaRuleOf, type ValidateSchemas } from '../../partition/schema-rule.ts'
 import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
-import { invalidField } from '../invalid-field.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
@@ -110,7 +110,7 @@ export class DelayedJobApi {
     const { access, coordinators, lookup, quotas } = this.#options
     if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     access.assert(context, 'read', 'topic', queue)
-    if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
+    assertAtMost('count', count, COUNT_MAX)
     const query = { queue, schedules, count: count || DEFAULT_PAGE_SIZE, afterId: afterIdOf(pageToken) }
     await lookup.topic(queue)
     const read = (quotaBytes: number): Promise<DelayedJobList> => {

@@ -60,3 +60,8 @@ export function assertAcceptable(topic: string, config: PartitionConfig, job: Jo
     })
   }
 }
+
+/** Returns the text of the last header with this name. */
+export function headerText(headers: JobRecord['headers'], name: string): string | undefined {
+  return headers.findLast(({ key }) => key === name)?.value?.toString()
+}

@@ -109,15 +109,11 @@ export class DelayedJobs {
 
   #queueIn(active: ActiveCoordinator, queue: string): DelayedQueue {
     const { queues } = this.#hostedBy(active)
-    const delayed = queues.get(queue) ?? new DelayedQueue(queue, active, this.#options)
-    queues.set(queue, delayed)
-    return delayed
+    return queues.getOrInsertComputed(queue, () => new DelayedQueue(queue, active, this.#options))
   }
 
   #hostedBy(active: ActiveCoordinator): HostedQueues {
-    const hosted = this.#hosted.get(active) ?? { queues: new Map(), isLoaded: false }
-    this.#hosted.set(active, hosted)
-    return hosted
+    return this.#hosted.getOrInsertComputed(active, () => ({ queues: new Map(), isLoaded: false }))
   }
 
   async #load(active: ActiveCoordinator, hosted: HostedQueues): Promise<void> {

@@ -22,7 +22,7 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { QueueTopic, ReadRecords } from './job-reader.ts'
-import { JobReader, type JobReaderOptions, READ_COUNT_MAX, type ReadJob } from './job-reader.ts'
+import { JobReader, type JobReaderOptions, queueTopicOf, READ_COUNT_MAX, type ReadJob } from './job-reader.ts'
 import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
 
 interface RoutedRange {
@@ -332,10 +332,6 @@ export class DoneJobs {
     clock.schedule(WARNING_INTERVAL_MS, () => this.#recentlyWarned.delete(key))
     logger.warn(fields, text)
   }
-}
-
-function queueTopicOf({ name, topicId, partitions }: TopicImage): QueueTopic {
-  return { name, topicId, partitionCount: partitions.length }
 }
 
 function awaitsOwnGroup({ hasOwn, routes }: QueueProgress): boolean {

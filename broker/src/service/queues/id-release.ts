@@ -4,12 +4,14 @@
  *
  * Only the queue's own group counts. Otherwise a failure in another group would let that one run the job twice.
  */
+
 import * as v from '@badrap/valita'
 import { JOB_HEADERS } from '@stratalog/proto'
 import { allows } from '../../config/feature-levels.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
+import { headerText } from './delayed-job-check.ts'
 import { ID_RETENTION_MS } from './job-times.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueName } from './queue-messages.ts'
@@ -54,10 +56,10 @@ export async function releaseIds(
   const { coordinators, image, clock } = context
   if (!allows(image(), 'released-job-ids') || groupId !== queue || isDeadLetterQueue(queue)) return
   if (content === null) return void (await coordinators.send(queue, RELEASE_IDS, { queue, job: null }))
-  const jobId = headerOf(content, JOB_HEADERS.putId)
+  const jobId = headerText(content.headers, JOB_HEADERS.putId)
   // Twice the window, for clock skew.
   if (jobId === undefined || content.timestampMs < clock.nowMs() - 2 * ID_RETENTION_MS) return
-  const isRedriven = headerOf(content, JOB_HEADERS.redriven) === queue
+  const isRedriven = headerText(content.headers, JOB_HEADERS.redriven) === queue
   await coordinators.send(queue, RELEASE_IDS, { queue, job: { jobId, putAtMs: content.timestampMs, isRedriven } })
 }
 
@@ -68,12 +70,8 @@ export async function reserveIds(
   jobs: readonly Pick<JobContent, 'headers'>[],
 ): Promise<void> {
   const jobIds = jobs
-    .filter((job) => (headerOf(job, JOB_HEADERS.onlyGroup) ?? queue) === queue)
-    .flatMap((job) => headerOf(job, JOB_HEADERS.putId) ?? [])
+    .filter((job) => (headerText(job.headers, JOB_HEADERS.onlyGroup) ?? queue) === queue)
+    .flatMap((job) => headerText(job.headers, JOB_HEADERS.putId) ?? [])
   if (jobIds.length > 0 && allows(context.image(), 'released-job-ids'))
     await context.coordinators.send(queue, RESERVE_IDS, { queue, jobIds })
-}
-
-function headerOf({ headers }: Pick<JobContent, 'headers'>, name: string): string | undefined {
-  return headers.findLast(({ key }) => key === name)?.value?.toString()
 }

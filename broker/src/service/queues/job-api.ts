@@ -4,7 +4,7 @@ import { ORIGINAL_ID_PREFIX } from '@stratalog/proto'
 import { allows } from '../../config/feature-levels.ts'
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
-import { invalidField } from '../invalid-field.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
@@ -66,17 +66,13 @@ export class JobApi {
     const { access, coordinators, quotas } = this.#options
     const { state, count, pageToken } = request
     const name = authorizeQueue(access, context, request)
-    if (count > PAGE_SIZE.max) throw invalidField('count', `count is ${count}; at most ${PAGE_SIZE.max} is allowed`)
+    assertAtMost('count', count, PAGE_SIZE.max)
     const after = parseJobPosition(pageToken)
     if (after === null && pageToken !== '')
       throw invalidField('page_token', 'page_token is not from a previous response')
     const list = async (bytesMax: number): Promise<ListedJobs> => {
-      const page = await coordinators.send(name.groupId, LIST_JOBS, {
-        ...name,
-        state,
-        count: count || PAGE_SIZE.default,
-        after,
-      })
+      const query = { ...name, state, count: count || PAGE_SIZE.default, after }
+      const page = await coordinators.send(name.groupId, LIST_JOBS, query)
       const jobs = takeUpToBytes(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
       const next = jobs.length < page.jobs.length ? jobs.at(-1)!.job : page.next
       return { jobs, nextPageToken: next && formatJobPosition(next) }

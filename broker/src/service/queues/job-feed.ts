@@ -119,10 +119,7 @@ export class JobFeed {
   /** Reads the contents of jobs that are unfinished but not in memory. */
   load(missing: readonly JobPosition[]): void {
     const byPartition = new Map<number, number[]>()
-    for (const { partition, offset } of missing) {
-      if (!byPartition.has(partition)) byPartition.set(partition, [])
-      byPartition.get(partition)!.push(offset)
-    }
+    for (const { partition, offset } of missing) byPartition.getOrInsert(partition, []).push(offset)
     for (const [partition, offsets] of byPartition) void this.#load(partition, offsets)
   }
 

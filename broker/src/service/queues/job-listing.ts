@@ -1,6 +1,7 @@
 /**
  * Lists and finds the unfinished jobs of a group, omitting those that have expired or are for another group. Read-only.
  */
+
 import { JOB_HEADERS, jobIdOf, ORIGINAL_ID_PREFIX, StratalogError } from '@stratalog/proto'
 import type { JobBudget } from '../../coordinator/queues/job-budget.ts'
 import { sizeOf } from '../../coordinator/queues/job-content.ts'
@@ -18,6 +19,7 @@ import { awaitsDeadLetter, countedAttempts, type Job } from '../../coordinator/q
 import { atCapacity } from '../../runtime/capacities.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
+import { headerText } from './delayed-job-check.ts'
 import { JobIdIndex } from './job-id-index.ts'
 import { formatJobPosition, parseJobPosition } from './job-messages.ts'
 import { type JobReader, READ_COUNT_MAX, type ReadJob } from './job-reader.ts'
@@ -176,7 +178,7 @@ export class JobListing {
     if (headers.length === 0 && !isLetter) return []
     const position = formatJobPosition({ partition, offset })
     const id = jobIdOf(queue, position, headers)
-    const putId = headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.toString()
+    const putId = headerText(headers, JOB_HEADERS.putId)
     return [id !== position || isLetter ? id : undefined, putId, /^\d+@\d+(?=\/)/.exec(id)?.[0]]
   }
 

@@ -1,7 +1,7 @@
 /** Converts job statuses to and from protobuf, and defines the peer requests that list, find and remove jobs. */
 
 import * as v from '@badrap/valita'
-import { stratalog } from '@stratalog/proto'
+import { nameOfCode, stratalog } from '@stratalog/proto'
 import type { JobPage, JobPosition, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -27,8 +27,8 @@ const STATES: Readonly<Record<JobState, stratalog.v1.JobState>> = {
 
 /** Converts a protobuf job state to its name; null for JOB_STATE_UNSPECIFIED. Errors: INVALID_REQUEST. */
 export function jobStateOf(code: stratalog.v1.JobState): JobState | null {
-  const state = (Object.keys(STATES) as JobState[]).find((name) => STATES[name] === code)
-  if (state !== undefined || code === v1.JobState.JOB_STATE_UNSPECIFIED) return state ?? null
+  const state = nameOfCode(STATES, code)
+  if (state !== null || code === v1.JobState.JOB_STATE_UNSPECIFIED) return state
   throw invalidField('state', `state is ${code}; it must be ready (1), taken (2), delayed (3), or 0 for any`)
 }
 

@@ -1,8 +1,10 @@
 /** Reads a queue's jobs from the partition leaders of its topic. */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
@@ -74,15 +76,8 @@ export class JobReader {
       } catch (error) {
         // OVERLOADED means that the wait for fetch memory timed out. The retry keeps its place among the waiting reads.
         if (!isStratalogError(error, 'OVERLOADED')) throw error
-        if (this.#closing.aborted) {
-          return queries.map(({ offset }) => ({
-            jobs: [],
-            nextOffset: offset!,
-            logStartOffset: 0,
-            visibleEnd: 0,
-            error,
-          }))
-        }
+        const failed = { jobs: [], logStartOffset: 0, visibleEnd: 0, error }
+        if (this.#closing.aborted) return queries.map(({ offset }) => ({ ...failed, nextOffset: offset! }))
         await sleepOn(this.#options.clock, RETRY_DELAY_MS)
       }
     }
@@ -197,4 +192,8 @@ function jobOf({ offset, timestamp, key, value, headers }: LogRecord): ReadJob {
 
 function copyBytes(bytes: Uint8Array | null): Buffer | null {
   return bytes === null ? null : Buffer.from(bytes)
+}
+
+export function queueTopicOf({ name, topicId, partitions }: TopicImage): QueueTopic {
+  return { name, topicId, partitionCount: partitions.length }
 }

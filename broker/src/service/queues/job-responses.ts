@@ -21,12 +21,15 @@ import type { RecordHeader } from '@stratalog/proto/records'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { sleepOn } from '../../runtime/clock.ts'
-import { invalidField } from '../invalid-field.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
-import type { PlainProduceRequest, PlainRecord, RecordResult } from '../plain-records/record-types.ts'
+import type { PlainProduceRequest, PlainRecord } from '../plain-records/record-types.ts'
+import type { ProduceApi } from '../produce/produce-api.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { ServiceContext } from '../service-context.ts'
+import { headerText } from './delayed-job-check.ts'
 import { FORWARD_JOB_RESPONSE, type JobResponse } from './response-messages.ts'
 
 export interface JobRequest {
@@ -37,15 +40,10 @@ export interface JobRequest {
 }
 
 export interface JobResponsesOptions extends ServiceContext {
-  readonly produce: {
-    appendRecords(context: RequestContext, request: PlainProduceRequest): Promise<readonly RecordResult[]>
-  }
+  readonly produce: Pick<ProduceApi, 'appendRecords'>
 }
 
-interface Caller {
-  readonly resolve: (value: Buffer | null) => void
-  readonly reject: (error: StratalogError) => void
-}
+type Caller = Pick<PromiseWithResolvers<Buffer | null>, 'resolve' | 'reject'>
 
 const REPLY_TO = 'reply-to'
 const CORRELATION_ID = 'correlation-id'
@@ -81,9 +79,7 @@ export class JobResponses {
     { queue, job, timeoutMs }: JobRequest,
     partition: number | null,
   ): Promise<Buffer | null> {
-    if (timeoutMs > TIMEOUT_MS.max) {
-      throw invalidField('timeout_ms', `timeout_ms is ${timeoutMs}; at most ${TIMEOUT_MS.max} is allowed`)
-    }
+    assertAtMost('timeout_ms', timeoutMs, TIMEOUT_MS.max)
     const callerHeaders = job.headers ?? []
     const reservedHeader = callerHeaders.find(({ key }) => key === REPLY_TO || key === CORRELATION_ID)
     if (reservedHeader !== undefined)
@@ -137,7 +133,7 @@ export class JobResponses {
 
   /** Reports a job's permanent failure to the caller that is waiting for its response, if any. */
   async reportFailure(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
-    const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
+    const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => headerText(headers, name))
     if (!replyTo || !correlationId) return
     // Ignore failures in another queue: any writer could copy these headers into a job there and fail it.
     if (this.#options.access.isEnforced && (queueOf(correlationId) ?? queue) !== queue) return
@@ -162,15 +158,10 @@ export class JobResponses {
     // A `reply-to` header that names no broker was set by an application for its own purposes, and is ignored.
     if (brokerId === undefined) return
     for (let attempt = 1; ; attempt++) {
-      try {
-        await requests.send(Number(brokerId), FORWARD_JOB_RESPONSE, response)
-        return
-      } catch (error) {
-        if (!isStratalogError(error)) throw error
-        // If that broker is down, its caller has already received an error.
-        if (error.code !== 'BROKER_NOT_AVAILABLE' || attempt === FORWARD_ATTEMPTS) return
-        await sleepOn(clock, FORWARD_BACKOFF_MS)
-      }
+      const result = await resultOrError(() => requests.send(Number(brokerId), FORWARD_JOB_RESPONSE, response))
+      // If that broker is down, its caller has already received an error.
+      if (!isStratalogError(result, 'BROKER_NOT_AVAILABLE') || attempt === FORWARD_ATTEMPTS) return
+      await sleepOn(clock, FORWARD_BACKOFF_MS)
     }
   }
 
@@ -188,8 +179,4 @@ function queueOf(correlationId: string): string | null {
 
 function headerOf(key: string, text: string): RecordHeader {
   return { key, value: Buffer.from(text) }
-}
-
-function textOf(headers: readonly RecordHeader[], name: string): string | undefined {
-  return headers.findLast(({ key }) => key === name)?.value?.toString()
 }

@@ -4,11 +4,12 @@ import { isStratalogError } from '@stratalog/proto'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import { invalidField } from '../invalid-field.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { ALTER_QUEUE, type ControlsChange, type GroupControls } from './controls-messages.ts'
 import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
+import { authorizeQueue } from './queue-checks.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
 import { QueueList } from './queue-list.ts'
@@ -46,13 +47,9 @@ class QueueControlsApi {
    */
   async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
     const { access, lookup, queueTopics, coordinators } = this.#broker
-    if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
-    const groupId = group || queue
-    access.assert(context, 'read', 'topic', queue)
-    access.assert(context, 'read', 'group', groupId)
+    const { groupId } = authorizeQueue(access, context, { queue, group })
     if (isInternalTopic(queue)) throw internalTopicError(queue)
-    const error = checkGroupId(groupId) ?? checkControls(change)
-    if (error !== null) throw error
+    orThrow(checkGroupId(groupId) ?? checkControls(change))
     // Setting bindings creates the queue if needed, because they may be declared before the first job is put.
     await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureExistsForWorker(context, queue))
     return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })

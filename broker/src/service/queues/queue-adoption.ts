@@ -16,12 +16,13 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { brokersWith } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { sleepOn } from '../../runtime/clock.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
-import { JobReader, type ReadRecords } from './job-reader.ts'
+import { JobReader, queueTopicOf, type ReadRecords } from './job-reader.ts'
 
 export interface QueueAdoptionOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'alterConfig' | 'addPartitions'>
@@ -153,15 +154,14 @@ export class QueueAdoption {
     allowsExistingJobs = false,
   ): Promise<Obstacle> {
     const { access, topics } = this.#options
-    const { name, topicId, partitions } = topic
+    const { name, partitions } = topic
     if (partitions.length > partitionCount) return 'partitions cannot be removed'
     const mustGrow = partitions.length < partitionCount
     if (mustGrow && !access.allows(context, 'alter', 'topic', name)) return 'the user has no Alter permission on it'
     try {
-      const queueTopic = { name, topicId, partitionCount: partitions.length }
       const ends = allowsExistingJobs
         ? []
-        : await new JobReader({ ...this.#options, topic: queueTopic }, context.signal).endOffsets()
+        : await new JobReader({ ...this.#options, topic: queueTopicOf(topic) }, context.signal).endOffsets()
       if (ends.some((end) => end > 0)) return 'it has already received jobs'
       if (mustGrow) await topics.addPartitions(context, { name, partitionCount, validateOnly: false, commandId: '' })
       return null
@@ -174,13 +174,8 @@ export class QueueAdoption {
   async #configure(context: RequestContext, topic: TopicImage, key: string, value: string): Promise<Obstacle> {
     const obstacle = this.#configObstacle(context, topic, key, value)
     if (obstacle !== null) return obstacle
-    try {
-      await this.#set(context, topic, { [key]: value })
-      return null
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return describeFailure(error)
-    }
+    const result = await resultOrError(() => this.#set(context, topic, { [key]: value }))
+    return isStratalogError(result) ? describeFailure(result) : null
   }
 
   async #set(context: RequestContext, { name }: TopicImage, set: Record<string, string>): Promise<void> {

@@ -12,16 +12,17 @@ import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { ReadLimit } from '../fetch/read-limit.ts'
-import { invalidField } from '../invalid-field.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
+import { unfinishedCount } from './backlog.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
 import type { DelayedJobApi } from './delayed-job-api.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { JobRequest, JobResponses } from './job-responses.ts'
 import { pollJobs } from './polled-takes.ts'
 import type { Queue } from './queue.ts'
+import type { NamedQueue } from './queue-checks.ts'
 import { authorizeQueue, takeUpToBytes } from './queue-checks.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
@@ -45,9 +46,7 @@ export interface QueueApiOptions extends QueueContext {
 export { PRIORITIES } from '../../coordinator/queues/priorities.ts'
 
 /** The options with which a worker starts. A `lockMs` of 0 selects the default. */
-export interface WorkStart {
-  readonly queue: string
-  readonly group: string
+export interface WorkStart extends NamedQueue {
   /** How long a delivered job stays locked to the worker. */
   readonly lockMs: number
   /** Whether a queue that does not exist is an error instead of being created. */
@@ -121,11 +120,8 @@ export class QueueApi {
     const name = authorizeQueue(this.#options.access, context, start)
     const lockMs = lockMsOf(start)
     await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
-    const queue = await this.#options.groups.withCoordinatorHint(
-      context,
-      name.groupId,
-      this.#options.host.openForWorkers(name),
-    )
+    const { groups, host } = this.#options
+    const queue = await groups.withCoordinatorHint(context, name.groupId, host.openForWorkers(name))
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
     const budget = this.#readBudget(context, queue)
     return { queue, worker: queue.join({ lockMs, releasesOnDisconnect: true, mayDeadLetter, budget, ...handlers }) }
@@ -207,8 +203,7 @@ export class QueueApi {
     const { access, deadLetterAccess } = this.#options
     if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
     if (isDeadLetterQueue(queue) || (await this.topics.find(name)) === null) return null
-    const { ready, taken, delayed } = await this.#forward(DESCRIBE_QUEUE, { queue: name, groupId: name })
-    return ready + taken + delayed
+    return unfinishedCount(await this.#forward(DESCRIBE_QUEUE, { queue: name, groupId: name }))
   }
 
   /** Returns the first unfinished jobs without taking them. A `count` of 0 selects the default of 10. */
@@ -236,16 +231,15 @@ export class QueueApi {
   async #forward<Request extends QueueName, Result>(
     type: PeerRequestType<Request, Result>,
     request: Request,
-    options?: Parameters<CoordinatorRequests['send']>[3],
   ): Promise<Result> {
-    return await this.#options.coordinators.send(request.groupId, type, request, options)
+    return await this.#options.coordinators.send(request.groupId, type, request)
   }
 }
 
 /** Errors: INVALID_REQUEST. */
 export function checkTakeLimits(count: number, waitMs: number): void {
-  if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
-  if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
+  assertAtMost('count', count, COUNT_MAX)
+  assertAtMost('wait_ms', waitMs, WAIT_MS_MAX)
 }
 
 /**

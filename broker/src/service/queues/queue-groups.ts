@@ -34,10 +34,7 @@ export function queueGroupSummary(group: GroupSummary, workerCount: number): Gro
 }
 
 export function queueGroupProgress(backlogs: readonly Backlog[], nowMs: number): GroupProgress[] {
-  const byGroup = new Map<string, Backlog[]>()
-  for (const backlog of [...backlogs].sort(byQueue)) {
-    byGroup.set(backlog.groupId, [...(byGroup.get(backlog.groupId) ?? []), backlog])
-  }
+  const byGroup = Map.groupBy(backlogs.toSorted(byQueue), ({ groupId }) => groupId)
   return Array.from(byGroup, ([groupId, groupBacklogs]) => {
     const knownCounts = groupBacklogs.flatMap(({ counts }) => counts ?? [])
     return {

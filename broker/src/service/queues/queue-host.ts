@@ -115,7 +115,7 @@ export class QueueHost {
   readonly #sweptTerms = new WeakSet<ActiveCoordinator>()
   readonly #expiry: QueueExpiry
   readonly #budgets: JobBudgets
-  readonly #stopTimers: () => void
+  readonly #timerCancellers: ReadonlyArray<() => void>
 
   constructor(options: QueueHostOptions) {
     const { requests, clock } = options
@@ -123,14 +123,11 @@ export class QueueHost {
     const budgetOf = (name: 'openJobs' | 'retryingJobs') =>
       new ByteBudget(memoryShare(name, options.limits?.memoryLimitBytes))
     this.#budgets = { tracked: budgetOf('openJobs'), parked: budgetOf('retryingJobs') }
-    const timerCancellers = [
+    this.#timerCancellers = [
       clock.every(IDLE_CHECK_INTERVAL_MS, () => void this.#closeIdle()),
       clock.every(DELETION_INTERVAL_MS, () => void this.#deleteJobsOfClosedQueues()),
       clock.every(BOUNDED_DELETION_INTERVAL_MS, () => void this.#deleteFinishedJobs()),
     ]
-    this.#stopTimers = () => {
-      for (const stop of timerCancellers) stop()
-    }
     this.#expiry = new QueueExpiry(options, (name) => this.open(name))
     this.takes = new PendingTakes(requests, options.cluster)
     requests.serve(TAKE_JOBS, (request, from) =>
@@ -272,8 +269,7 @@ export class QueueHost {
 
   /** Discards a coordinator's queues on topics that a recovery has truncated, and fences deliveries of lost jobs. */
   async discardTruncated(active: ActiveCoordinator, ends: LogEnds): Promise<void> {
-    const truncations = this.#truncations.get(active) ?? new Map<string, QueueTruncation>()
-    this.#truncations.set(active, truncations)
+    const truncations = this.#truncations.getOrInsert(active, new Map())
     for (const topicId of ends.topicIds()) {
       truncations.set(topicId, withTruncation(truncations.get(topicId), ends.entriesOfTopic(topicId), Math.random()))
     }
@@ -320,7 +316,7 @@ export class QueueHost {
 
   /** Closes all queues. Workers receive SHUTTING_DOWN. */
   close(): void {
-    this.#stopTimers()
+    for (const cancel of this.#timerCancellers) cancel()
     this.takes.close()
     this.#expiry.close()
     this.#options.delayed.close()

@@ -8,6 +8,7 @@ import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { CLUSTER } from '../../security/access-control.ts'
 import type { Survey } from '../groups/coordinator-survey.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -70,8 +71,7 @@ export class QueueList {
     await lookup.catchUp()
     const hasOffsetsTopic = image().topicsByName.has(OFFSETS_TOPIC)
     const survey = await this.#collectBacklogs(hasOffsetsTopic)
-    const byQueue = new Map<string, Backlog[]>()
-    for (const backlog of survey.groups) byQueue.set(backlog.queue, [...(byQueue.get(backlog.queue) ?? []), backlog])
+    const byQueue = Map.groupBy(survey.groups, ({ queue }) => queue)
     const topics = [...image().topicsByName.values()]
       .filter(({ name }) => !isInternalTopic(name) && !isDeadLetterQueue(name))
       .filter(({ name }) => byQueue.has(name) || deadLetterAccess.isQueue(name))
@@ -107,18 +107,16 @@ export class QueueList {
 
   /** Counts delayed jobs by queue, omitting queues whose coordinator is unavailable. */
   async #countScheduled(topics: readonly TopicImage[], survey: Survey<Backlog>): Promise<ReadonlyMap<string, number>> {
+    const { requests } = this.#options
     const counts = new Map<string, number>()
     const unresponsive = new Set<number>()
     await mapConcurrently(topics, CONCURRENT_REQUESTS, async ({ name: queue }) => {
       const brokerId = survey.coordinatorOf(queue)
       if (brokerId === null || unresponsive.has(brokerId)) return
-      try {
-        const request = { queue, groupId: queue }
-        counts.set(queue, await this.#options.requests.send(brokerId, COUNT_DELAYED_JOBS, request, COUNT_TIMEOUT_MS))
-      } catch (error) {
-        if (!isStratalogError(error)) throw error
-        if (error.code === 'REQUEST_TIMED_OUT') unresponsive.add(brokerId)
-      }
+      const request = { queue, groupId: queue }
+      const count = await resultOrError(() => requests.send(brokerId, COUNT_DELAYED_JOBS, request, COUNT_TIMEOUT_MS))
+      if (!isStratalogError(count)) counts.set(queue, count)
+      else if (count.code === 'REQUEST_TIMED_OUT') unresponsive.add(brokerId)
     })
     return counts
   }

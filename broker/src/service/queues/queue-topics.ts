@@ -1,5 +1,5 @@
 /** Creates a queue's topic on first use. If the topic exists, it is adopted for use as a queue (queue-adoption.ts). */
-import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, fallbackOn, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -100,12 +100,7 @@ export class QueueTopics {
 
   /** Null for a topic that does not exist. */
   async find(name: string): Promise<TopicImage | null> {
-    try {
-      return await this.#options.lookup.topic(name)
-    } catch (error) {
-      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
-      throw error
-    }
+    return await this.#options.lookup.topic(name).catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', null))
   }
 
   async #create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
@@ -159,13 +154,8 @@ export class QueueTopics {
     configs: Readonly<Record<string, string>>,
   ): Promise<boolean> {
     const wanted = { name, partitionCount, replicationFactor: replicationFactor || null, configs }
-    try {
-      await this.#options.topics.create(context, { ...wanted, validateOnly: false, commandId: '' })
-      return true
-    } catch (error) {
-      if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return false
-      throw error
-    }
+    const creating = this.#options.topics.create(context, { ...wanted, validateOnly: false, commandId: '' })
+    return await creating.then(() => true, fallbackOn('TOPIC_ALREADY_EXISTS', false))
   }
 
   /** The settings of a new queue, which keep jobs until they are finished regardless of the brokers' topic defaults. */

@@ -4,7 +4,7 @@
  */
 
 import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
-import { invalidField } from '../invalid-field.ts'
+import { assertAtMost, invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { QueueContext } from './queue-context.ts'
 import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
@@ -31,7 +31,7 @@ export class RedriveApi {
     this.#authorize(context, queue)
     checkRequest(request)
     await this.#broker.lookup.topic(queue)
-    if (!(await this.#exists(queue + DEAD_SUFFIX))) return 0
+    if ((await this.#broker.queueTopics.find(queue + DEAD_SUFFIX)) === null) return 0
     let ids = [...new Set(request.ids)]
     const wantedCount = ids.length || request.count || COUNT_MAX
     let count = 0
@@ -65,20 +65,10 @@ export class RedriveApi {
     access.assert(context, 'read', 'topic', queue + DEAD_SUFFIX)
     access.assert(context, 'read', 'group', queue + DEAD_SUFFIX)
   }
-
-  async #exists(topic: string): Promise<boolean> {
-    try {
-      await this.#broker.lookup.topic(topic)
-      return true
-    } catch (error) {
-      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return false
-      throw error
-    }
-  }
 }
 
 function checkRequest({ ids, count }: RedriveRound): void {
-  if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
+  assertAtMost('count', count, COUNT_MAX)
   if (ids.length > COUNT_MAX)
     throw invalidField('ids', `ids has ${ids.length} entries; at most ${COUNT_MAX} are allowed`)
   if (ids.length > 0 && count > 0) throw invalidField('count', 'count is given together with ids; give one of them')

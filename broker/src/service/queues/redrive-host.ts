@@ -10,7 +10,7 @@
 import * as v from '@badrap/valita'
 import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
-import type { Delivery, JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
+import type { Delivery, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
@@ -18,21 +18,16 @@ import { totalRecordBytes } from '../record-bytes.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
-import { storedBytes } from './delayed-job-check.ts'
+import { headerText, storedBytes } from './delayed-job-check.ts'
 import { redriveId } from './delayed-job-ids.ts'
 import { reserveIds } from './id-release.ts'
 import { formatJobPosition } from './job-messages.ts'
-import { JobReader, READ_COUNT_MAX } from './job-reader.ts'
+import { JobReader, queueTopicOf, READ_COUNT_MAX } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
 import { layoutOf } from './topic-view.ts'
-
-interface AddressedLetter {
-  readonly id: string
-  readonly job: Pick<JobContent, 'headers'>
-}
 
 const HAS_QUEUE_GROUP: PeerRequestType<{ readonly groupId: string; readonly topicId: string }, boolean> = {
   kind: 'has-queue-group',
@@ -119,10 +114,8 @@ export class RedriveHost {
       if (candidates.push({ id, letter: { partition, offset }, job }) === round.count) break
     }
     if (candidates.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
-    const moves = await this.#movesThatFit(
-      topic,
-      await takeWhileGroupExists(this.#options.coordinators, topic, candidates),
-    )
+    const addressable = await takeWhileGroupExists(this.#options.coordinators, topic, candidates)
+    const moves = await this.#movesThatFit(topic, addressable)
     const letters = await host.openForWorkers(deadQueueName)
     const jobs = moves.map(({ job }) => job)
     await reserveIds(this.#options, topic.name, jobs)
@@ -167,11 +160,10 @@ export class RedriveHost {
    * Estimates the number of records in each partition. The first `READ_COUNT_MAX` records are read and counted exactly.
    * After those, every offset counts as a record, even if it holds none.
    */
-  async #recordCounts({ name, topicId, partitions }: TopicImage): Promise<number[]> {
+  async #recordCounts(topic: TopicImage): Promise<number[]> {
     const { read, clock } = this.#options
-    const topic = { name, topicId, partitionCount: partitions.length }
-    const reader = new JobReader({ topic, read, clock }, new AbortController().signal)
-    const allPartitions = [...partitions.keys()]
+    const reader = new JobReader({ topic: queueTopicOf(topic), read, clock }, new AbortController().signal)
+    const allPartitions = [...topic.partitions.keys()]
     const ends = await reader.endOffsets()
     const starts = (await reader.read(allPartitions, ends, { count: 1, waitMs: 0 })).map(
       ({ logStartOffset }) => logStartOffset,
@@ -181,8 +173,8 @@ export class RedriveHost {
   }
 }
 
-function originalIdOf({ id, job }: AddressedLetter): string {
-  return job.headers.findLast(({ key }) => key === JOB_HEADERS.originalId)?.value?.toString() ?? id
+function originalIdOf({ id, job }: DeadLetterMove): string {
+  return headerText(job.headers, JOB_HEADERS.originalId) ?? id
 }
 
 /** Yields the dead letters to redrive. Without ids, it skips those that a worker of the dead-letter queue has taken. */
@@ -207,16 +199,16 @@ async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGe
  * A redriven job is addressed only to the group in which it failed. All other groups would skip it, and it would be
  * deleted unprocessed.
  */
-async function takeWhileGroupExists<Letter extends AddressedLetter>(
+async function takeWhileGroupExists(
   coordinators: Pick<CoordinatorRequests, 'send'>,
   { name, topicId }: TopicImage,
-  letters: readonly Letter[],
-): Promise<readonly Letter[]> {
+  letters: readonly DeadLetterMove[],
+): Promise<readonly DeadLetterMove[]> {
   // The default group, which is named after the queue, always counts as existing. Jobs are kept for that group even
   // before it has started.
   const existing = new Set([name])
   for (const [index, letter] of letters.entries()) {
-    const groupId = letter.job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
+    const groupId = headerText(letter.job.headers, JOB_HEADERS.onlyGroup) || name
     if (existing.has(groupId)) continue
     const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId })
     if (exists) existing.add(groupId)

@@ -2,9 +2,10 @@
  * Commits or aborts the job acknowledgements that a transaction has staged (written but not yet committed), for the
  * groups that this broker coordinates. The queues apply the outcome first; then the groups drop the transaction.
  */
-import { StratalogError } from '@stratalog/proto'
+
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
+import { unknownTopicId } from '../topics/topic-lookup.ts'
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'
 
@@ -82,7 +83,7 @@ export class StagedAckResolver {
 
   #topicNameOf(topicId: string): string {
     const topic = this.#options.coordinator.topics.byId.get(topicId)
-    if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+    if (topic === undefined) throw unknownTopicId(topicId)
     return topic.name
   }
 }

@@ -75,13 +75,11 @@ export class UndispatchedJobCounter {
     const scans = ranges.map((range) => ({ range, scan: this.#scanOf(range) }))
     const pending = scans.filter(needsRead).sort((a, b) => a.scan.readAtMs - b.scan.readAtMs)
     if (pending.length > 0) await this.#readAll(pending)
-    return scans.map(
-      ({ range, scan: { jobCount, endOffset, first, startsWithForeignJob: startsWithOtherGroupsJob } }) => {
-        let unreadCount = Math.max(0, range.endOffset - endOffset)
-        for (const offset of range.finishedEarly) if (offset >= endOffset && offset < range.endOffset) unreadCount--
-        return { count: jobCount + unreadCount, first, startsWithForeignJob: startsWithOtherGroupsJob }
-      },
-    )
+    return scans.map(({ range, scan: { jobCount, endOffset, first, startsWithForeignJob } }) => {
+      let unreadCount = Math.max(0, range.endOffset - endOffset)
+      for (const offset of range.finishedEarly) if (offset >= endOffset && offset < range.endOffset) unreadCount--
+      return { count: jobCount + unreadCount, first, startsWithForeignJob }
+    })
   }
 
   /** Drops scans that have long been unused, such as those of deleted groups. To be called periodically. */

@@ -1,8 +1,10 @@
 /** Decodes records that were found on another broker, which truncates long values. Those are read again in full. */
+
 import { messageOf, type StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordRequest } from '../plain-records/record-types.ts'
+import { singleRecordRequest } from '../plain-records/record-types.ts'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { truncateDecoded } from './found-record.ts'
 import type { Match } from './search-progress.ts'
@@ -10,8 +12,6 @@ import type { TopicDecoder } from './topic-decoder.ts'
 
 /** Aborting the signal releases the response's memory. */
 export type FetchRecords = (request: RecordRequest, signal: AbortSignal) => Promise<readonly PartitionRecords[]>
-
-const ANY_TOPIC_ID = new Uint8Array()
 
 export class DecodedMatches {
   readonly #decoder: TopicDecoder
@@ -71,11 +71,9 @@ export class DecodedMatches {
 
   /** Returns the whole record, or the reason why it cannot be read. */
   async #read({ partition, record: { offset } }: Match, signal: AbortSignal): Promise<LogRecord | string> {
-    const query = { topic: this.#topic, partition, topicId: ANY_TOPIC_ID, offset, anchor: null, timestampMs: null }
-    const request = { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
     try {
       if (this.#readError !== null) throw this.#readError
-      const [response] = await this.#fetch(request, signal)
+      const [response] = await this.#fetch(singleRecordRequest(this.#topic, partition, offset), signal)
       if (response!.error !== null) throw response!.error
       const [record] = decodeRecords(response!.records)
       return record?.offset === offset ? record : 'the record has been removed'

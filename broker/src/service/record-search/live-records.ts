@@ -8,6 +8,7 @@
  * ```
  * A slow client receives the next event later and with more records skipped. No fetch memory is held in the meantime.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import { parseFilter, type Term } from '@stratalog/proto/filter-text'
@@ -19,6 +20,7 @@ import { orThrow } from '../../runtime/result-or-error.ts'
 import { invalidField } from '../invalid-field.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
+import { ANY_TOPIC_ID } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { copyTruncated, truncateDecoded } from './found-record.ts'
@@ -66,7 +68,6 @@ const VALUE_BYTES_MAX = 16 * 1024
 const POLL_WAIT_MS = 10_000
 const RETRY_MS = 500
 const PARTITIONS_MAX = 1_000
-const ANY_TOPIC_ID = new Uint8Array()
 
 type Position = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>
 
@@ -100,7 +101,7 @@ export class LiveRecords {
     // A partition that has no leader now has no known end offset, so it will start from this timestamp instead.
     const sinceMs = this.#options.nowMs()
     for (const partition of this.#selectedPartitions()) {
-      this.#positions.set(partition, { offset: null, anchor: 'latest', timestampMs: null })
+      this.#positions.set(partition, positionAt({ anchor: 'latest' }))
     }
     for (const { partition, nextOffset, error } of await this.#fetch(0)) {
       if (error !== null && !error.retriable) throw error

@@ -1,49 +1,38 @@
 /** Peer requests that query a partition's records on its leader. */
+
 import * as v from '@badrap/valita'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type BodyCodec, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { decodeRecords, encodeRecords, type PlainRecord } from '../plain-records/record-messages.ts'
+import { headAndBytesCodec } from '../head-and-bytes-codec.ts'
+import { decodeRecords, encodeRecords, toPlainRecord } from '../plain-records/record-messages.ts'
 import type { ActivityQuery, PartitionActivity } from './activity.ts'
 import type { DecodedPartitionQuery } from './decoded-search.ts'
 import type { PartitionQuery } from './partition-search.ts'
 import type { RecordAddress, RecordDetails } from './record-details.ts'
 import type { ScanResult } from './search-progress.ts'
 
-const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())
 const partitionFields = { topic: v.string(), topicId: v.string(), partition: v.number() }
 
 /** Returns a codec for a body that consists of a length-prefixed JSON object (the head), followed by records. */
 function headAndRecordsCodec<Head>(
   schema: v.Type<Head>,
 ): BodyCodec<{ readonly head: Head; readonly records: readonly LogRecord[] }> {
-  const headBody = jsonBody(schema)
+  const codec = headAndBytesCodec(schema)
   return {
-    encode: ({ head, records }) => {
-      const bytes = headBody.encode(head)
-      const length = Buffer.alloc(LENGTH_BYTES)
-      length.writeUInt32BE(bytes.length)
-      return Buffer.concat([length, bytes, encodeRecords(records.map(plainRecord))])
-    },
-    decode: (bytes) => {
-      const headEnd = LENGTH_BYTES + bytes.readUInt32BE(0)
-      const head = headBody.decode(bytes.subarray(LENGTH_BYTES, headEnd))
-      return { head, records: decodeRecords([bytes.subarray(headEnd)]) }
+    encode: ({ head, records }) => codec.encode({ head, bytes: encodeRecords(records.map(toPlainRecord)) }),
+    decode: (body) => {
+      const { head, bytes } = codec.decode(body)
+      return { head, records: decodeRecords([bytes]) }
     },
   }
-}
-
-const LENGTH_BYTES = 4
-
-function plainRecord({ offset, timestamp, key, value, headers }: LogRecord): PlainRecord {
-  return { offset, timestampMs: timestamp, key, value, headers: [...headers] }
 }
 
 const searchFields = {
   ...partitionFields,
   filter: v.string(),
-  endOffset: nullable(v.number()),
-  beforeMs: nullable(v.number()),
+  endOffset: v.number().nullable(),
+  beforeMs: v.number().nullable(),
   span: v.number(),
   limits: v.object({ records: v.number(), bytes: v.number() }),
   waitMs: v.number(),
@@ -54,12 +43,12 @@ const scanResultBody = headAndRecordsCodec(
     startOffset: v.number(),
     recordCount: v.number(),
     readBytes: v.number(),
-    oldestMs: nullable(v.number()),
+    oldestMs: v.number().nullable(),
     isDone: v.boolean(),
     nextSpan: v.number(),
-    problem: nullable(v.object({ code: v.string(), message: v.string() })),
+    problem: v.object({ code: v.string(), message: v.string() }).nullable(),
     /** The full size of each match's value, which may be truncated in the record that is sent. */
-    valueBytes: v.array(nullable(v.number())),
+    valueBytes: v.array(v.number().nullable()),
     newerCounts: v.array(v.number()).optional(),
   }),
 )
@@ -113,9 +102,9 @@ export const SEARCH_DECODED_PARTITION: PeerRequestType<DecodedPartitionQuery, Sc
 
 const recordDetailsBody = headAndRecordsCodec(
   v.object({
-    valueBytes: nullable(v.number()),
-    previousOffset: nullable(v.number()),
-    nextOffset: nullable(v.number()),
+    valueBytes: v.number().nullable(),
+    previousOffset: v.number().nullable(),
+    nextOffset: v.number().nullable(),
     batch: v.object({
       baseOffset: v.number(),
       lastOffset: v.number(),
@@ -123,7 +112,7 @@ const recordDetailsBody = headAndRecordsCodec(
       bytes: v.number(),
       compression: v.string(),
       leaderEpoch: v.number(),
-      producerId: nullable(v.number()),
+      producerId: v.number().nullable(),
     }),
   }),
 )
@@ -151,7 +140,7 @@ export const PARTITION_ACTIVITY: PeerRequestType<ActivityQuery, PartitionActivit
     v.object({
       logStartOffset: v.number(),
       visibleEnd: v.number(),
-      firstMs: nullable(v.number()),
+      firstMs: v.number().nullable(),
       offsets: v.array(v.number()),
     }),
   ),

@@ -51,8 +51,7 @@ export async function describeRecord(wanted: RecordAddress, options: PartitionSe
   const topicId = Buffer.from(wanted.topicId, 'hex')
   const start = { topic, partition, topicId, offset, endOffset: 0, lastEpoch: 0, anyReplica: false, isReplay: false }
   const reader = orThrow(options.find(start))
-  const fault = reader.startFault()
-  if (fault !== null) throw fault
+  orThrow(reader.startFault())
   const lookup: RecordLookup = { found: null, previousOffset: null, nextOffset: null }
   const header = await readBatch(reader, offset, lookup)
   if (header !== null && lookup.nextOffset === null) await readBatch(reader, offset, lookup)
@@ -71,8 +70,7 @@ async function readBatch(reader: PartitionReader, offset: number, lookup: Record
   if (bytes === null) return null
   const cursor = new RecordCursor(bytes, reader.position)
   await cursor.visitBatch(0, (record) => {
-    const error = record.offset === offset ? headerCountError(record) : null
-    if (error !== null) throw error
+    if (record.offset === offset) orThrow(headerCountError(record))
     updateLookup(record, offset, lookup)
     return true
   })

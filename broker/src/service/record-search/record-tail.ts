@@ -7,6 +7,7 @@
  * Nothing is prefetched. A slow reader holds one response, which counts against its connection's memory budget
  * until the reader requests the next one.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { parseFilter, type Term } from '@stratalog/proto/filter-text'
@@ -17,6 +18,7 @@ import { orThrow } from '../../runtime/result-or-error.ts'
 import { invalidField } from '../invalid-field.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery } from '../plain-records/record-types.ts'
+import { ANY_TOPIC_ID } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import type { LiveRecordsOptions } from './live-records.ts'
@@ -58,7 +60,6 @@ const LONG_POLL_MS = 10_000
 const RETRY_BACKOFF_MS = 500
 /** Maximum time that a bounded read waits for leaderless partitions. */
 const LEADER_WAIT_MS_MAX = 30_000
-const ANY_TOPIC_ID = new Uint8Array()
 const LATEST = positionAt({ anchor: 'latest' })
 const EARLIEST = positionAt({ anchor: 'earliest' })
 

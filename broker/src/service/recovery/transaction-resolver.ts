@@ -1,6 +1,6 @@
 /** Directs the transaction coordinators and the participants of the whole cluster through a recovery. */
 
-import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
+import { mapConcurrently, StratalogError } from '@stratalog/proto'
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { partitionOfProducer } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Participation } from '../../coordinator/transactions/transaction-recovery.ts'
@@ -9,8 +9,10 @@ import { participantKey } from '../../coordinator/transactions/transaction-types
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
+import { liveBrokerIds } from '../live-brokers.ts'
 import type { ServiceContext } from '../service-context.ts'
-import { QUERY_OUTCOMES, type Results, WRITE_MARKERS } from '../transactions/peer-requests.ts'
+import { QUERY_OUTCOMES, WRITE_MARKERS } from '../transactions/peer-requests.ts'
 import type { InternalLeaders } from './internal-leaders.ts'
 import type { RecoveredOutcome } from './peer-requests.ts'
 import {
@@ -94,17 +96,17 @@ export class TransactionResolver {
     await this.#leaders.forEach(TRANSACTIONS_TOPIC, async (partition, send) => {
       const queries = this.#coordinatedBy(partition, open).map((each) => ({ ...each, ageMs: 0, isAbandoned }))
       if (queries.length === 0) return
-      const verdicts = valuesOf(await send(QUERY_OUTCOMES, queries))
+      const verdicts = (await send(QUERY_OUTCOMES, queries)).map(orThrow)
       const markers = verdicts.flatMap((verdict) => (verdict.kind === 'ended' ? verdict.marker : []))
-      valuesOf(await this.#broker.requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: 0, markers }))
+      const results = await this.#broker.requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: 0, markers })
+      for (const result of results) orThrow(result)
     })
   }
 
   #unfinishedByBroker(ends: readonly RecoveredEnd[]): Promise<(UnfinishedTransactions & { brokerId: number })[]> {
     const { cluster, requests } = this.#broker
-    const brokerIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
     return Promise.all(
-      brokerIds.map(async (brokerId) => ({
+      liveBrokerIds(cluster).map(async (brokerId) => ({
         brokerId,
         ...(await requests.send(brokerId, OPEN_TRANSACTIONS, { ends })),
       })),
@@ -147,26 +149,15 @@ function distinct(participations: readonly Participation[]): Participation[] {
   return [...new Map(participations.map((each) => [keyOf(each), each])).values()]
 }
 
-/** Throws the first error. */
-function valuesOf<Value>(results: Results<Value>): Value[] {
-  return results.map((result) => {
-    if (isStratalogError(result)) throw result
-    return result
-  })
-}
-
 /** Summarizes how each interrupted transaction ended, and whether it is atomic. Sorted by producer id and epoch. */
 function reportTransactions(found: readonly RecoveredOutcome[], context: ReportContext): ResolvedTransaction[] {
   const sorted = [...found].sort(({ transaction: left }, { transaction: right }) => {
     return left.producerId - right.producerId || left.producerEpoch - right.producerEpoch
   })
-  const byTransaction = new Map<string, RecoveredOutcome[]>()
-  for (const each of sorted) {
-    const key = `${each.transaction.producerId}/${each.transaction.producerEpoch}`
-    const parts = byTransaction.get(key) ?? []
-    byTransaction.set(key, parts)
-    parts.push(each)
-  }
+  const byTransaction = Map.groupBy(
+    sorted,
+    ({ transaction }) => `${transaction.producerId}/${transaction.producerEpoch}`,
+  )
   return Array.from(byTransaction.values(), (parts) => {
     const { transaction, known } = parts[0]!
     const { producerId } = transaction

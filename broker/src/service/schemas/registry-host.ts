@@ -1,4 +1,5 @@
 /** Serves the requests that brokers send to the registry's leader. The state is loaded for the first of them. */
+
 import { type InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { CommandResult, FeedCursor, FeedPage, RegistryCommand } from '@stratalog/registry/state'
 import type { ActiveRegistry } from '../../coordinator/schema-host/active-registry.ts'
@@ -6,6 +7,7 @@ import { SchemaPartition } from '../../coordinator/schema-host/schema-partition.
 import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { PartitionReplicatedLog } from '../../partition/partition-replicated-log.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { SchemaOptions } from './schema-options.ts'
 
 export class RegistryHost {
@@ -42,9 +44,7 @@ export class RegistryHost {
     if (this.#hosted?.replica !== replica) this.close()
     if (isStratalogError(replica)) throw new StratalogError('NOT_COORDINATOR', replica.message, { cause: replica })
     this.#hosted ??= { replica, coordinator: this.#open(replica) }
-    const { active } = this.#hosted.coordinator
-    if (isStratalogError(active)) throw active
-    return active
+    return orThrow(this.#hosted.coordinator.active)
   }
 
   #open(replica: Partition): SchemaPartition {

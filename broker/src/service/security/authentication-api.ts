@@ -10,6 +10,7 @@ import { hostOf } from '../../config/host-port.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { AccessTokens, type AccessTokensOptions } from '../../security/access-tokens.ts'
 import type { AuditLog } from '../../security/audit-log.ts'
@@ -205,9 +206,7 @@ export class AuthenticationApi {
     const { clock } = this.#options
     this.recordRejection(caller, { mechanism, reason, ...(user === '' ? {} : { user }) })
     const delayMs = this.#failures.recordFailure(originOf(caller).address, clock.monotonicMs())
-    return new Promise((resolve) => {
-      clock.schedule(delayMs, resolve)
-    })
+    return sleepOn(clock, delayMs)
   }
 
   close(): void {

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import * as v from '@badrap/valita'
 import { fallbackOn, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { SerialQueue } from '../../runtime/semaphore.ts'
 import { readIfExists } from '../../storage/file-system.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -155,14 +156,7 @@ export class ConsoleLogouts {
   async #broadcast<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
     const { brokerId, requests, image } = this.#broker
     const others = [...image().brokers.keys()].filter((each) => each !== brokerId)
-    const responses = others.map(async (other): Promise<Response[]> => {
-      try {
-        return [await requests.send(other, type, request)]
-      } catch (error) {
-        if (isStratalogError(error)) return []
-        throw error
-      }
-    })
-    return (await Promise.all(responses)).flat()
+    const responses = await Promise.all(others.map((other) => resultOrError(() => requests.send(other, type, request))))
+    return responses.filter((response): response is Awaited<Response> => !isStratalogError(response))
   }
 }

@@ -64,10 +64,7 @@ export class GroupAuthorizer {
     const errorsByTopic = new Map<string, StratalogError | null>()
     for (const each of topics) {
       const key = each.topicId.length > 0 ? topicIdToHex(each.topicId) : `name ${each.topic}`
-      const error = errorsByTopic.has(key)
-        ? errorsByTopic.get(key)!
-        : this.#authorizationError(context, operation, each)
-      errorsByTopic.set(key, error)
+      const error = errorsByTopic.getOrInsertComputed(key, () => this.#authorizationError(context, operation, each))
       if (error !== null) denied.set(each, error)
     }
     return { allowed: topics.filter((each) => !denied.has(each)), denied }

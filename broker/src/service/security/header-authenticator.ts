@@ -61,7 +61,7 @@ export class HeaderAuthenticator {
       }
       return this.#fail(caller, 'none', new AuthenticationError('this call requires authentication'))
     }
-    const cache = this.#cacheOf(caller.connection)
+    const cache = this.#cacheByConnection.getOrInsertComputed(caller.connection, () => new Map())
     const key = createHmac('sha256', this.#secret).update(header).digest('base64')
     const known = cache.get(key)
     if (known !== undefined && (known.session instanceof Promise || this.#isValid(known))) return known.session
@@ -84,15 +84,6 @@ export class HeaderAuthenticator {
       () => cache.delete(key),
     )
     return session
-  }
-
-  #cacheOf(connection: ClientConnection): Map<string, CachedSession> {
-    let cache = this.#cacheByConnection.get(connection)
-    if (cache === undefined) {
-      cache = new Map()
-      this.#cacheByConnection.set(connection, cache)
-    }
-    return cache
   }
 
   #isValid({ session, cachedUntilMs, tokenKeysVersion }: CachedSession): boolean {

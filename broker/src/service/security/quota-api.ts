@@ -2,8 +2,10 @@
  * Lists and alters quotas: per-broker limits on the rates at which users and client ids may write, read and make
  * administrative changes. An *entity* is what a quota applies to: a user, a client id, both, or an address.
  */
+
 import type { StratalogError } from '@stratalog/proto'
 import { type Quota, type QuotaEntity, quotaKey, type SecurityRecord } from '../../metadata/security-image.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { checkQuota } from '../../security/quota-check.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -48,10 +50,7 @@ export class QuotaApi {
     const entities = new Map<string, { entity: QuotaEntity; quotas: Pick<Quota, 'key' | 'value'>[] }>()
     for (const { entity, key, value } of quotas.values()) {
       if (!matchesFilter(filter, entity)) continue
-      const id = entityKey(entity)
-      const known = entities.get(id) ?? { entity, quotas: [] }
-      known.quotas.push({ key, value })
-      entities.set(id, known)
+      entities.getOrInsert(entityKey(entity), { entity, quotas: [] }).quotas.push({ key, value })
     }
     return [...entities].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each)
   }
@@ -78,8 +77,7 @@ export class QuotaApi {
       if (new Set(keys).size < keys.length) throw invalidField('key', 'the request names a quota twice')
       return quotas.map(({ key, value }) => {
         if (value === null) return { type: 'quota-removed', entity, key }
-        const error = checkQuota({ entity, key, value })
-        if (error !== null) throw error
+        orThrow(checkQuota({ entity, key, value }))
         return { type: 'quota-set', entity, key, value }
       })
     }

@@ -27,7 +27,6 @@ export class Session {
   readonly mechanism: Mechanism | 'certificate' | null
   readonly endsAtMs: number | null
   readonly credential: Credential | null
-  readonly #isLoggedOut: (() => boolean) | null
   readonly #properties: SessionProperties
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
@@ -39,7 +38,6 @@ export class Session {
     this.mechanism = properties.mechanism
     this.endsAtMs = properties.endsAtMs
     this.credential = properties.credential
-    this.#isLoggedOut = properties.isLoggedOut ?? null
     this.#properties = properties
     this.#passwords = passwords
     this.#clock = clock
@@ -71,7 +69,7 @@ export class Session {
    * a revocation is something that the client cannot anticipate.
    */
   get isRevoked(): boolean {
-    if (this.#isLoggedOut?.()) return true
+    if (this.#properties.isLoggedOut?.()) return true
     if (this.credential === null) return false
     const { version } = this.#passwords
     if (version === this.#checkedVersion) return false

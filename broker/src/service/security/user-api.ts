@@ -60,10 +60,7 @@ export class UserApi {
     names: readonly string[] = [],
   ): Promise<readonly (UserDescription | { readonly user: string; readonly error: StratalogError })[]> {
     const { credentials } = await this.#changes.read(context, 'describe')
-    const users = new Map<string, Pick<Credential, 'mechanism' | 'iterations'>[]>()
-    for (const { user, mechanism, iterations } of credentials.values()) {
-      users.set(user, [...(users.get(user) ?? []), { mechanism, iterations }])
-    }
+    const users = Map.groupBy(credentials.values(), ({ user }) => user)
     const wanted = new Set<string>(names.length === 0 ? [...users.keys()].sort() : [])
     const repeated = new Set<string>()
     for (const name of names) {
@@ -73,7 +70,7 @@ export class UserApi {
     return Array.from(wanted, (user) => {
       if (repeated.has(user))
         return { user, error: new StratalogError('DUPLICATE_RESOURCE', `${user} is listed twice`) }
-      const known = users.get(user)
+      const known = users.get(user)?.map(({ mechanism, iterations }) => ({ mechanism, iterations }))
       return known === undefined ? { user, error: unknownUser(user) } : { user, credentials: known }
     })
   }
@@ -82,11 +79,7 @@ export class UserApi {
   async export(context: RequestContext): Promise<ReadonlyMap<string, readonly Credential[]>> {
     const { credentials } = await this.#changes.read(context, 'alter')
     this.#changes.auditExport(context)
-    const users = new Map<string, Credential[]>()
-    for (const credential of credentials.values()) {
-      users.set(credential.user, [...(users.get(credential.user) ?? []), credential])
-    }
-    return users
+    return Map.groupBy(credentials.values(), ({ user }) => user)
   }
 
   /**

@@ -7,6 +7,7 @@ import { checkGroupSetting, checkGroupTiming, describeGroupSettings } from '../.
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
@@ -20,9 +21,11 @@ export interface GroupSettingsOptions extends ServiceContext {
 }
 
 /** One operation of IncrementalAlterConfigs. */
-interface Operation {
+export interface ConfigChange {
   readonly key: string
+  /** `append` and `subtract` apply to list settings. They add or remove the comma-separated items in `value`. */
   readonly operation: 'set' | 'unset' | 'append' | 'subtract'
+  /** Null if the operation is `unset`. */
   readonly value: string | null
 }
 
@@ -77,8 +80,7 @@ export class GroupSettings {
    */
   async of(groupId: string): Promise<SettingValues> {
     if (groupId === '') throw invalidField('resource_name', 'the group id is empty; groups have no default resource')
-    const error = checkGroupId(groupId)
-    if (error !== null) throw error
+    orThrow(checkGroupId(groupId))
     const { locator, coordinators } = this.#options
     // The offsets topic does not exist yet, so no group has settings. A read should not create the topic.
     if (locator.locate(groupId) === null) return {}
@@ -109,7 +111,7 @@ export class GroupSettings {
   }
 
   /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST, and any error from {@link of}. */
-  async change(groupId: string, operations: readonly Operation[], validateOnly: boolean): Promise<void> {
+  async change(groupId: string, operations: readonly ConfigChange[], validateOnly: boolean): Promise<void> {
     const { coordinator, coordinators } = this.#options
     const { set, unset } = changeOf(operations)
     const before = await this.of(groupId)
@@ -119,7 +121,7 @@ export class GroupSettings {
   }
 }
 
-function changeOf(operations: readonly Operation[]): SettingsChange {
+function changeOf(operations: readonly ConfigChange[]): SettingsChange {
   const seen = new Set<string>()
   for (const { key, operation, value } of operations) {
     if (seen.has(key)) throw invalidOperation('INVALID_REQUEST', key, 'is changed twice')

@@ -14,6 +14,7 @@ import type { AssignedTopic, ShareHeartbeat } from '../../coordinator/share-grou
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { type Interruption, interruptionOf } from '../../security/call-authorization.ts'
 import { MEMORY_WAIT_MS_MIN } from '../fetch/batch-fetcher.ts'
 import type { FetchablePartition } from '../fetch/partition-fetch.ts'
@@ -158,12 +159,8 @@ export class ShareApi {
     }
     const results: OffsetChange[] = []
     for (const [index, topic] of topics.entries()) {
-      try {
-        results.push(authorizationErrors[index] ?? (await groups.withCoordinatorHint(context, groupId, change(topic))))
-      } catch (error) {
-        if (!isStratalogError(error)) throw error
-        results.push(error)
-      }
+      const changing = () => groups.withCoordinatorHint(context, groupId, change(topic))
+      results.push(authorizationErrors[index] ?? (await resultOrError(changing)))
     }
     return results
   }

@@ -132,8 +132,7 @@ export class ShareHost {
 
   /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for a group that is not a queue group; coordinator errors. */
   async describe(groupId: string): Promise<DescribedShareGroup> {
-    const invalid = checkGroupId(groupId)
-    if (invalid !== null) throw invalid
+    orThrow(checkGroupId(groupId))
     const { coordinator } = this.#options
     const active = coordinator.activeOf(groupId)
     // A group whose topics do not exist yet has members, but no records.

@@ -9,12 +9,14 @@
  * restarts as long as one broker stays up. It is held only in memory: 40 KB per broker, and at most 2 MB for topics and
  * groups. An idle minute costs one check of each partition and one small request to each broker.
  */
+
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { BrokerTraffic } from '../../partition/traffic.ts'
 import type { Histogram } from '../../runtime/histogram.ts'
 import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
+import { liveBrokerIds } from '../live-brokers.ts'
 import { MinuteRing, type MinuteRow } from './minute-ring.ts'
 import { MinuteRings } from './minute-rings.ts'
 import {
@@ -138,8 +140,8 @@ export class HistoryRecorder {
   /** Queries the other brokers. After startup, the first one that responds supplies the history of all brokers. */
   async #queryPeers(minute: number): Promise<void> {
     const { cluster, requests, brokerId, image } = this.#options
-    const others = [...cluster.liveness()].filter(([id, { isUp }]) => isUp && id !== brokerId)
-    for (const [id] of others) {
+    const others = liveBrokerIds(cluster).filter((id) => id !== brokerId)
+    for (const id of others) {
       const all = !this.#hasFetchedAll
       const oldest = minute + 1 - BROKER_MINUTES_MAX
       const fromMinute = all ? oldest : Math.max(oldest, this.#ringOf(id).end)
@@ -154,12 +156,7 @@ export class HistoryRecorder {
   }
 
   #ringOf(brokerId: number): MinuteRing {
-    let ring = this.#brokers.get(brokerId)
-    if (ring === undefined) {
-      ring = new MinuteRing(BROKER_COLUMN_COUNT, BROKER_MINUTES_MAX)
-      this.#brokers.set(brokerId, ring)
-    }
-    return ring
+    return this.#brokers.getOrInsertComputed(brokerId, () => new MinuteRing(BROKER_COLUMN_COUNT, BROKER_MINUTES_MAX))
   }
 
   #encodeBrokerHistory(fromMinute: number, all: boolean): EncodedMinutes[] {
@@ -195,10 +192,8 @@ export function maxOrNull(values: readonly (number | null)[]): number | null {
 
 /** Builds a row of rates and worst lag for each topic that has traffic or an active group. */
 function topicRows(topics: ReadonlyMap<string, Rates>, groups: readonly GroupProgress[]): Map<string, MinuteRow> {
-  const lags = new Map<string, TopicLag[]>()
-  for (const lag of groups.filter(isActive).flatMap((group) => group.topics)) {
-    lags.set(lag.topic, [...(lags.get(lag.topic) ?? []), lag])
-  }
+  const topicLags = groups.filter(isActive).flatMap((group) => group.topics)
+  const lags = Map.groupBy(topicLags, ({ topic }) => topic)
   const names = new Set([...topics.keys(), ...lags.keys()])
   return new Map(
     Array.from(names, (name) => {

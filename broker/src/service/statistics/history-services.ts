@@ -2,6 +2,7 @@
 
 import { pluralize, StratalogError } from '@stratalog/proto'
 import { invalidField } from '../invalid-field.ts'
+import { liveBrokerIds } from '../live-brokers.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { ClusterChange } from './cluster-change.ts'
@@ -56,7 +57,7 @@ class ClusterEvents {
     const { cluster, clock } = this.#broker
     const atMs = clock.nowMs()
     const liveness = cluster.liveness()
-    const up = new Set([...liveness].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : [])))
+    const up = new Set(liveBrokerIds(cluster))
     const addEvent = (brokerId: number, text: string): void =>
       this.recent.add({ atMs, user: null, text: `Broker ${brokerId} ${text}`, place: { brokerId } })
     for (const brokerId of this.#up) {

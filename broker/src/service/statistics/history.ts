@@ -2,10 +2,11 @@
  * Queries the per-minute history of the cluster, brokers, topics and groups. See history-recorder.ts for how it is
  * recorded.
  */
+
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { queryLiveBrokers } from '../live-brokers.ts'
 import {
   BROKER_LAG_COLUMN,
   BYTES_IN_COLUMN,
@@ -47,9 +48,6 @@ export interface HistoryOptions {
 }
 
 type Kind = MinutesQuery['kind']
-
-/** One broker's rows, indexed by name, then minute. */
-type RowsByName = readonly (readonly MinuteRow[])[]
 
 export class History {
   readonly #options: HistoryOptions
@@ -127,22 +125,16 @@ export class History {
       minutes: readonly number[],
     ) => Omit<MinuteHistory, 'endAtMs' | 'writeP99Ms'>,
   ): Promise<readonly MinuteHistory[]> {
+    if (names.length === 0) return []
     const end = this.#endMinute()
     const minutes = minutesBefore(end, Math.min(minuteCount, TOPIC_OR_GROUP_MINUTES_MAX))
-    const responses = await this.#queryBrokers({ kind, names, fromMinute: minutes[0] ?? end, toMinute: end })
+    const query = { kind, names, fromMinute: minutes[0] ?? end, toMinute: end }
+    const responses = await queryLiveBrokers(this.#options, MINUTE_ROWS_BY_NAME, query)
     return names.map((_, nameIndex) => {
       const rowsOf = (index: number): BrokerRows =>
         new Map(Array.from(responses, ([brokerId, rows]) => [brokerId, rows?.[nameIndex]?.[index] ?? null]))
       return { endAtMs: end * MINUTE_MS, writeP99Ms: [], ...buildHistory(rowsOf, minutes) }
     })
-  }
-
-  async #queryBrokers(query: MinutesQuery): Promise<ReadonlyMap<number, RowsByName | null>> {
-    if (query.names.length === 0) return new Map()
-    const { cluster, requests } = this.#options
-    const up = [...cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
-    const responses = await Promise.all(up.map((id) => nullOnError(requests.send(id, MINUTE_ROWS_BY_NAME, query))))
-    return new Map(up.map((id, index) => [id, responses[index]!]))
   }
 
   /** Whether a broker served clients in that minute but did not report which topics. */

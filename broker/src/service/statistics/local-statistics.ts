@@ -8,6 +8,7 @@ import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { SampledCounts } from '../../partition/traffic.ts'
 import type { ServiceContext } from '../service-context.ts'
+import { unknownTopicId } from '../topics/topic-lookup.ts'
 import {
   type BrokerStatistics,
   EXPIRING_BYTES,
@@ -16,7 +17,6 @@ import {
   PARTITION_RATES,
   type PartitionRow,
   type RetentionQuery,
-  roundForDisplay,
   TOPIC_STATISTICS,
   type TopicRow,
   toRateRow,
@@ -66,11 +66,7 @@ class TopicSum {
   }
 
   row(): TopicRow {
-    const rates = [
-      roundForDisplay(this.#recordsIn),
-      roundForDisplay(this.#bytesIn),
-      roundForDisplay(this.#bytesOut),
-    ] as const
+    const rates = toRateRow({ recordsIn: this.#recordsIn, bytesIn: this.#bytesIn, bytesOut: this.#bytesOut })
     return [this.#topicId.toString('hex'), this.#leaderCount, this.#logBytes, this.#unhealthyPartitionCount, ...rates]
   }
 }
@@ -165,7 +161,7 @@ export class LocalStatistics {
   #replicasOf(topicId: string): Partition[] {
     const { image, registry } = this.#broker
     const topic = image().topicsById.get(topicId)
-    if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+    if (topic === undefined) throw unknownTopicId(topicId)
     return topic.partitions.flatMap(({ partition }) => {
       const found = registry.get(topic.name, partition)
       return found instanceof StratalogError ? [] : [found]

@@ -12,7 +12,8 @@
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import type { PeerRequestType } from '../../peer/peer-requests.ts'
+import { brokerIdsOf } from '../../metadata/metadata-image.ts'
+import { liveBrokerIds, queryLiveBrokers } from '../live-brokers.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { LocalStatistics } from './local-statistics.ts'
 import {
@@ -115,7 +116,7 @@ export class Statistics {
 
   /** Rates by partition; null for a partition that has no leader, or whose leader does not respond. */
   async partitions({ topicId, partitions }: TopicImage): Promise<readonly (Rates | null)[]> {
-    const responses = await this.#queryAll(PARTITION_RATES, { topicId })
+    const responses = await queryLiveBrokers(this.#broker, PARTITION_RATES, { topicId })
     const sums = new Map<number, Rates>()
     for (const [partition, ...row] of [...responses.values()].flatMap((rows) => rows ?? [])) {
       sums.set(partition, sumOfRates([sums.get(partition) ?? NO_TRAFFIC, ratesOf(row)]))
@@ -141,13 +142,11 @@ export class Statistics {
    * broker with a replica does not respond.
    */
   async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
-    const responses = await this.#queryAll(EXPIRING_BYTES, {
+    const responses = await queryLiveBrokers(this.#broker, EXPIRING_BYTES, {
       topicId: topic.topicId,
       configs: Object.fromEntries(configs),
     })
-    const replicaBrokerIds = new Set(
-      topic.partitions.flatMap(({ replicas }) => replicas.map(({ brokerId }) => brokerId)),
-    )
+    const replicaBrokerIds = new Set(topic.partitions.flatMap(({ replicas }) => brokerIdsOf(replicas)))
     let sum = 0
     for (const brokerId of replicaBrokerIds) {
       const bytes = responses.get(brokerId) ?? null
@@ -159,15 +158,11 @@ export class Statistics {
 
   /** Prevents traffic from before an outage from being reported as current. */
   #resetIfLivenessChanged(): void {
-    const liveBrokers = this.#liveBrokerIds().join()
+    const liveBrokers = liveBrokerIds(this.#broker.cluster).join()
     if (liveBrokers === this.#liveBrokers) return
     this.#liveBrokers = liveBrokers
     this.#cached = null
     this.local.restartRates()
-  }
-
-  #liveBrokerIds(): number[] {
-    return [...this.#broker.cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
   }
 
   async #cachedOrRefreshed(): Promise<ClusterStatistics> {
@@ -181,36 +176,16 @@ export class Statistics {
 
   async #refresh(): Promise<ClusterStatistics> {
     const { clock } = this.#broker
-    const gathered = sumByTopic(await this.#queryAll(TOPIC_STATISTICS, null))
-    const ifStillCurrent = (act: () => void) => () => {
-      if (this.#cached === gathered) act()
-    }
+    const gathered = sumByTopic(await queryLiveBrokers(this.#broker, TOPIC_STATISTICS, null))
     this.#cached = gathered
     this.#isStale = false
-    clock.schedule(
-      REFRESH_MS,
-      ifStillCurrent(() => {
-        this.#isStale = true
-      }),
-    )
-    clock.schedule(
-      EVICTION_MS,
-      ifStillCurrent(() => {
-        this.#cached = null
-      }),
-    )
+    clock.schedule(REFRESH_MS, () => {
+      if (this.#cached === gathered) this.#isStale = true
+    })
+    clock.schedule(EVICTION_MS, () => {
+      if (this.#cached === gathered) this.#cached = null
+    })
     return gathered
-  }
-
-  /** Queries every live broker; null for those that do not respond. */
-  async #queryAll<Request, Result>(
-    type: PeerRequestType<Request, Result>,
-    request: Request,
-  ): Promise<ReadonlyMap<number, Result | null>> {
-    const { requests } = this.#broker
-    const up = this.#liveBrokerIds()
-    const responses = await Promise.all(up.map((brokerId) => nullOnError(requests.send(brokerId, type, request))))
-    return new Map(up.map((brokerId, index) => [brokerId, responses[index]!]))
   }
 }
 
@@ -227,19 +202,13 @@ function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): Clus
       remoteBytes.set(topicId, (remoteBytes.get(topicId) ?? 0) + bytes)
     }
     for (const [index, row] of statistics.topics.entries()) {
-      const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] = row
-      const recordCount = statistics.recordCounts[index]!
-      const known = topics.get(topicId)
-      const rates = { recordsIn, bytesIn, bytesOut }
-      if (known === undefined) {
-        topics.set(topicId, { leaderCount, logBytes, recordCount, faultyCount, rates })
-        continue
-      }
-      known.leaderCount += leaderCount
-      known.logBytes += logBytes
-      known.recordCount += recordCount
-      known.faultyCount += faultyCount
-      known.rates = sumOfRates([known.rates, rates])
+      const [topicId, leaderCount, logBytes, faultyCount, ...rates] = row
+      const sum = topics.getOrInsert(topicId, { ...EMPTY_SUM })
+      sum.leaderCount += leaderCount
+      sum.logBytes += logBytes
+      sum.recordCount += statistics.recordCounts[index]!
+      sum.faultyCount += faultyCount
+      sum.rates = sumOfRates([sum.rates, ratesOf(rates)])
     }
   }
   return { brokers, topics, remoteBytes, isComplete }

@@ -6,6 +6,7 @@ import { DEFAULT_LOCATION_TYPE, expandLocation, TABLE_CATALOG, TABLE_LOCATION } 
 import { checkTableLocationUnused, tableLocationOf } from '../../metadata/table-topics.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
 import { loadModule } from '../../runtime/load-module.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { CLUSTER } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -38,8 +39,7 @@ export async function assertTableLocationAllowed(
     assertMaySet(TABLE_CATALOG)
   if (location === '' || location === tableLocationOf(existing, topicDefaults)) return
   assertMaySet(TABLE_LOCATION)
-  const error = checkTopicName(name) ?? checkTableLocationUnused(image, topicDefaults, name, location)
-  if (error !== null) throw error
+  orThrow(checkTopicName(name) ?? checkTableLocationUnused(image, topicDefaults, name, location))
   await assertLocationParses(expandLocation(location, name))
 }
 

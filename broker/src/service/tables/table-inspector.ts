@@ -5,9 +5,9 @@
 
 import { NOT_STARTED, nextOffsetOf } from '@stratalog/iceberg'
 import type { TableInfo } from '@stratalog/proto'
-import { nullOnError } from '../../cluster/leader-requests.ts'
 import { logConfigOf } from '../../log/log-config.ts'
 import type { Partition } from '../../partition/partition.ts'
+import { queryLiveBrokers } from '../live-brokers.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { ArrivalTimes } from './arrival-times.ts'
 import type { ReplicaBacklog, TablePosition } from './peer-requests.ts'
@@ -83,8 +83,7 @@ class LocalBacklogs {
 
   #sampleReplica(replica: Partition, nowMs: number): ArrivalTimes {
     const { visibleEnd, logEndOffset } = replica.bounds()
-    const arrivals = this.#arrivals.get(replica) ?? new ArrivalTimes(logEndOffset, nowMs)
-    this.#arrivals.set(replica, arrivals)
+    const arrivals = this.#arrivals.getOrInsertComputed(replica, () => new ArrivalTimes(logEndOffset, nowMs))
     arrivals.sample(visibleEnd, logEndOffset, nowMs)
     return arrivals
   }
@@ -158,11 +157,8 @@ export class TableInspector {
   }
 
   async #queryBacklogs(tables: readonly TablePosition[]): Promise<ReadonlyMap<string, readonly ReplicaBacklog[]>> {
-    const { cluster, requests } = this.#options
-    const liveIds = [...cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
-    const responses = await Promise.all(liveIds.map((id) => nullOnError(requests.send(id, TABLE_BACKLOGS, { tables }))))
-    const backlogsById = new Map(tables.map(({ topicId }) => [topicId, [] as ReplicaBacklog[]]))
-    for (const backlog of responses.flatMap((each) => each ?? [])) backlogsById.get(backlog.topicId)?.push(backlog)
-    return backlogsById
+    const responses = await queryLiveBrokers(this.#options, TABLE_BACKLOGS, { tables })
+    const backlogs = responses.values().flatMap((each) => each ?? [])
+    return Map.groupBy(backlogs, ({ topicId }) => topicId)
   }
 }

@@ -114,14 +114,12 @@ export class TableStores {
     const root = location.kind === 's3' ? { ...location, prefix: '' } : null
     const key = JSON.stringify(root)
     const readsMax = READS_IN_FLIGHT_MAX[location.kind]
-    const bucket = this.#buckets.get(key) ?? {
+    return this.#buckets.getOrInsertComputed(key, () => ({
       store: root && openStore(root, { retryTimeoutMs: RETRY_TIMEOUT_MS }),
       permits: { status: new Semaphore(readsMax), catalog: new Semaphore(readsMax) },
       readCount: 0,
       usedMs: this.#clock.monotonicMs(),
-    }
-    this.#buckets.set(key, bucket)
-    return bucket
+    }))
   }
 }
 

@@ -4,8 +4,9 @@ import { joinFirst, StratalogError } from '@stratalog/proto'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import { checkRestorable, newestFirst } from '../../controller/retained-topics.ts'
 import type { RetainedTopic, TopicImage } from '../../metadata/metadata-image.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { creationPermissions } from '../../security/access-control.ts'
-import { invalidField } from '../invalid-field.ts'
+import { checkOptionalTopicId } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { userOf } from '../user-of.ts'
@@ -77,8 +78,7 @@ export class DeletedTopicApi {
     const name = request.newName === '' ? request.name : request.newName
     access.assert(context, 'delete', 'topic', request.name)
     if (name !== request.name) access.assert(context, 'read', 'topic', request.name)
-    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
-    if (authorizationError !== null) throw authorizationError
+    orThrow(access.authorizationErrorUnlessAny(context, creationPermissions(name)))
     await this.#options.lookup.catchUp()
     const restored = controller().image.topicsByName.get(name)
     if (restored !== undefined && restored.topicId === this.#topicIdOfRetry(request)) {
@@ -122,9 +122,7 @@ export class DeletedTopicApi {
   }
 
   #find({ name, topicId }: DeletedTopicRequest): RetainedTopic {
-    if (topicId.length !== 0 && topicId.length !== 16) {
-      throw invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
-    }
+    orThrow(checkOptionalTopicId(topicId))
     const id = Buffer.from(topicId).toString('hex')
     const matches = newestFirst(this.#options.controller().image).filter(
       ({ topic }) => topic.name === name && (id === '' || topic.topicId === id),

@@ -7,7 +7,7 @@ import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config
 import { TABLE_LOCATION } from '../../config/table-config.ts'
 import { describeTopicConfig, normalizeTopicConfigs, resolveTopicConfig } from '../../config/topic-config.ts'
 import { findTopic } from '../../controller/commands.ts'
-import type { TopicImage } from '../../metadata/metadata-image.ts'
+import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
@@ -56,8 +56,7 @@ export class ForkApi {
     const { access, controller, lookup, topics } = this.#options
     access.assert(context, 'read', 'topic', sourceName)
     access.assert(context, 'describe-configs', 'topic', sourceName)
-    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(request.name))
-    if (authorizationError !== null) throw authorizationError
+    orThrow(access.authorizationErrorUnlessAny(context, creationPermissions(request.name)))
     await lookup.catchUp()
     const { image } = controller()
     const source = orThrow(findTopic(image, sourceName))
@@ -72,10 +71,8 @@ export class ForkApi {
     const validated = validates ? await topics.create(context, { ...fork, validateOnly: true, commandId: '' }) : null
     this.#assertReadsHistory(configs)
     if (request.validateOnly) return validated!
-    const partitions: (PartitionOrigin | null)[] = source.partitions.map(() => null)
-    await mapConcurrently(source.partitions, REQUESTS_IN_FLIGHT_MAX, async ({ partition }) => {
-      partitions[partition] = await this.#originOf(source.topicId, partition)
-    })
+    const originOf = ({ partition }: PartitionImage) => this.#originOf(source.topicId, partition)
+    const partitions = await mapConcurrently(source.partitions, REQUESTS_IN_FLIGHT_MAX, originOf)
     const origin = { topicId: source.topicId, directoryName: source.originalName ?? source.name, partitions }
     return await topics.create(context, { ...fork, origin })
   }
@@ -89,8 +86,7 @@ export class ForkApi {
     const { access, topics, topicDefaults } = this.#options
     const { name, history, replicationFactor, commandId } = request
     access.assertOnCluster(context, 'alter')
-    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
-    if (authorizationError !== null) throw authorizationError
+    orThrow(access.authorizationErrorUnlessAny(context, creationPermissions(name)))
     // They must apply from the start, because the default retention could expire the history.
     const defaults = new Map(describeTopicConfig(new Map(), topicDefaults).map(({ key, value }) => [key, value]))
     const pinned = Object.entries(request.inheritedConfigs).filter(

@@ -1,6 +1,6 @@
 /** Creates, alters, deletes and describes topics. Any broker serves these requests for all topics. */
 
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import { isCompacted } from '../../config/partition-config.ts'
@@ -21,9 +21,10 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { TopicOrigin } from '../../metadata/topic-origin.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { current } from '../../runtime/live.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
-import { invalidField } from '../invalid-field.ts'
+import { checkOptionalTopicId } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -173,8 +174,7 @@ export class TopicApi {
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#broker
     const { name, assignments, origin, validateOnly, commandId } = request
-    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
-    if (authorizationError !== null) throw authorizationError
+    orThrow(access.authorizationErrorUnlessAny(context, creationPermissions(name)))
     const replicationFactor =
       request.replicationFactor ?? assignments?.[0]?.length ?? this.#configuredReplicationFactor()
     const command = {
@@ -200,11 +200,8 @@ export class TopicApi {
   async ensure(name: string, partitionCount: number, configs: ReadonlyMap<string, string>): Promise<void> {
     const replicationFactor = this.#configuredReplicationFactor()
     const command = { name, partitionCount, replicationFactor, configs }
-    try {
-      await this.#waitForLeaders(await this.#broker.controller().createTopic(command))
-    } catch (error) {
-      if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
-    }
+    const created = await this.#broker.controller().createTopic(command).catch(fallbackOn('TOPIC_ALREADY_EXISTS', null))
+    if (created !== null) await this.#waitForLeaders(created)
   }
 
   async addPartitions(context: RequestContext, request: AddPartitions): Promise<TopicDescription> {
@@ -245,8 +242,7 @@ export class TopicApi {
     const { access, lookup, quotas } = this.#broker
     const { name, partitions } = await lookup.topicOfId(topicId)
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
-    const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
-    if (authorizationError !== null) throw authorizationError
+    orThrow(authorizationErrorById(access, context, 'delete', { name, topicId }))
     const remove = () =>
       this.#sendDeletion(context, { name, commandId: '', validateOnly: false, isRetentionOptional: true }, topicId)
     await quotas.meterPartitionChange(context, partitions.length, remove)
@@ -555,9 +551,8 @@ export class TopicApi {
 }
 
 function expectedTopicIdOf({ topicId }: DeleteTopic): string | undefined {
-  if (topicId.length === 0) return undefined
-  if (topicId.length === 16) return Buffer.from(topicId).toString('hex')
-  throw invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
+  orThrow(checkOptionalTopicId(topicId))
+  return topicId.length === 0 ? undefined : Buffer.from(topicId).toString('hex')
 }
 
 type LogDescription = Pick<

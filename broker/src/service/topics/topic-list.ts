@@ -13,6 +13,7 @@ import type { GroupApi } from '../groups/group-api.ts'
 import { stallsOf } from '../groups/group-stalls.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
+import { maxOrNull } from '../statistics/history-recorder.ts'
 import type { Statistics, TopicStatistics } from '../statistics/statistics.ts'
 import type { TopicDescription } from './topic-api.ts'
 
@@ -78,7 +79,7 @@ const SORT_KEYS: Readonly<Record<Exclude<TopicOrder, 'name'>, SortKey>> = {
   size: ({ logBytes }) => logBytes,
   retention: ({ retentionMs, cleanupPolicy }) =>
     cleanupPolicy === '' ? null : (retentionMs ?? Number.POSITIVE_INFINITY),
-  lag: ({ groups }) => largest(groups.map(({ lagMs }) => lagMs)),
+  lag: ({ groups }) => maxOrNull(groups.map(({ lagMs }) => lagMs)),
 }
 
 export class TopicList {
@@ -120,13 +121,8 @@ export class TopicList {
   /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
   async describeChanged(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
     const { name, topicId, partitions, configs } = topic
-    const settings = new Map(Object.entries(configs))
-    return (await this.#createDescriber(context))({
-      name,
-      topicId: topicId.toString('hex'),
-      partitions,
-      configs: settings,
-    })
+    const describe = await this.#createDescriber(context)
+    return describe({ name, topicId: topicId.toString('hex'), partitions, configs: new Map(Object.entries(configs)) })
   }
 
   /** Fetches the statistics and groups of all topics, and returns a function that describes one topic with them. */
@@ -162,15 +158,8 @@ export class TopicList {
       const { groupId: group, topics } = progress
       const stalls = stallsOf(progress, nowMs)
       for (const { topic, lagMs, lagRecords } of topics) {
-        const reader = {
-          group,
-          lagMs,
-          lagRecords,
-          isStuck: stalls.some((stall) => stall.isStuck && stall.topic === topic),
-        }
-        const known = readers.get(topic)
-        if (known === undefined) readers.set(topic, [reader])
-        else known.push(reader)
+        const isStuck = stalls.some((stall) => stall.isStuck && stall.topic === topic)
+        readers.getOrInsert(topic, []).push({ group, lagMs, lagRecords, isStuck })
       }
     }
     return readers
@@ -181,8 +170,4 @@ export class TopicList {
 export function sortedDescending<Item>(items: readonly Item[], keyOf: (item: Item) => number | null): readonly Item[] {
   const keyed = items.map((item) => ({ item, key: keyOf(item) ?? Number.NEGATIVE_INFINITY }))
   return keyed.sort((a, b) => (a.key === b.key ? 0 : b.key - a.key)).map(({ item }) => item)
-}
-
-export function largest(values: readonly (number | null)[]): number | null {
-  return values.reduce((a, b) => (a === null || (b !== null && b > a) ? b : a), null)
 }

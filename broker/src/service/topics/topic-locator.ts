@@ -11,6 +11,7 @@ import { isCutOffStandby, roleOf } from '../../metadata/sites.ts'
 import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
 import { current } from '../../runtime/live.ts'
 import { LoopSlices } from '../../runtime/loop-slices.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { BrokerEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -207,32 +208,20 @@ export class TopicLocator {
     const creations = missing.map(async (name) => {
       try {
         // Authorize each caller, because it may join a creation that another caller started.
-        const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
-        if (authorizationError !== null) throw authorizationError
-        await this.#create(context, name)
+        orThrow(access.authorizationErrorUnlessAny(context, creationPermissions(name)))
+        const create = (): Promise<void> => this.#create(context, name).finally(() => this.#creating.delete(name))
+        // Concurrent callers share one request.
+        await this.#creating.getOrInsertComputed(name, create)
       } catch (error) {
         if (!isStratalogError(error)) throw error
         failures.set(name, error)
       }
     })
-    try {
-      await Promise.race([timeout, Promise.all(creations)])
-    } finally {
-      cancel()
-    }
+    await Promise.race([timeout, Promise.all(creations)]).finally(cancel)
     return failures
   }
 
-  /** Creates a topic. Concurrent callers share one request. */
-  #create(context: RequestContext, name: string): Promise<void> {
-    const inFlight = this.#creating.get(name)
-    if (inFlight !== undefined) return inFlight
-    const creation = this.#createNow(context, name).finally(() => this.#creating.delete(name))
-    this.#creating.set(name, creation)
-    return creation
-  }
-
-  async #createNow(context: RequestContext, name: string): Promise<void> {
+  async #create(context: RequestContext, name: string): Promise<void> {
     const { topics, logger } = this.#options
     const defaults = { partitionCount: null, replicationFactor: null, configs: {}, validateOnly: false, commandId: '' }
     try {
@@ -243,7 +232,7 @@ export class TopicLocator {
       logger.info(fields, 'automatically created a topic')
     } catch (error) {
       // Another broker or client has created the topic in the meantime.
-      if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+      if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
     }
   }
 }

@@ -62,11 +62,7 @@ export class BatchGate {
     const { connection } = context
     const { produceBudget } = connection
     const { length } = batch.batch
-    const connectionState = this.#connectionStates.get(connection) ?? {
-      order: new OrderedResults(),
-      translations: new Map(),
-    }
-    this.#connectionStates.set(connection, connectionState)
+    const connectionState = this.#connectionStates.getOrInsertComputed(connection, newConnectionState)
     produceBudget.acquire(length)
     connectionState.order.deliver(this.#admit(context, connectionState, batch), (error) => {
       produceBudget.release(length)
@@ -154,4 +150,8 @@ export class BatchGate {
     }
     return null
   }
+}
+
+function newConnectionState(): ConnectionState {
+  return { order: new OrderedResults(), translations: new Map() }
 }

@@ -8,7 +8,7 @@
 
 import { isStratalogError } from '@stratalog/proto'
 import type { OutcomeQuery } from '../../coordinator/transactions/transaction-requests.ts'
-import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
+import { participantKey } from '../../coordinator/transactions/transaction-types.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
 import { QUERY_OUTCOMES } from './peer-requests.ts'
 import type { TransactionContext } from './transaction-context.ts'
@@ -70,8 +70,7 @@ export class OpenTransactions {
     for (const query of this.#scanForDueQueries(nowMs, seen)) {
       const brokerId = this.#coordinatorOf(query)
       if (brokerId === null) continue
-      const queries = due.get(brokerId) ?? []
-      due.set(brokerId, queries)
+      const queries = due.getOrInsert(brokerId, [])
       if (queries.length >= QUERIES_PER_REQUEST_MAX) continue
       queries.push(query)
       seen.get(keyOf(query))!.queryAtMs = nowMs + RETRY_MS
@@ -92,21 +91,15 @@ export class OpenTransactions {
         partition: replica.partition,
       } as const
       for (const { producerId, producerEpoch } of replica.transactions.open) {
-        yield* this.#queryIfDue(
-          { transaction: { producerId, producerEpoch }, participant, ageMs: 0, isAbandoned: false },
-          nowMs,
-          seen,
-        )
+        const transaction = { producerId, producerEpoch }
+        yield* this.#queryIfDue({ transaction, participant, ageMs: 0, isAbandoned: false }, nowMs, seen)
       }
     }
     for (const active of coordinator.activeCoordinators()) {
       for (const { groupId, producerId, producerEpoch, ageMs, isAbandoned } of active.staged()) {
         const participant = { kind: 'group', groupId } as const
-        yield* this.#queryIfDue(
-          { transaction: { producerId, producerEpoch }, participant, ageMs, isAbandoned },
-          nowMs,
-          seen,
-        )
+        const transaction = { producerId, producerEpoch }
+        yield* this.#queryIfDue({ transaction, participant, ageMs, isAbandoned }, nowMs, seen)
       }
     }
   }
@@ -155,12 +148,6 @@ export class OpenTransactions {
   }
 }
 
-function keyOf({
-  transaction,
-  participant,
-}: {
-  transaction: OutcomeQuery['transaction']
-  participant: Participant
-}): string {
+function keyOf({ transaction, participant }: OutcomeQuery): string {
   return `${transaction.producerId} ${transaction.producerEpoch} ${participantKey(participant)}`
 }

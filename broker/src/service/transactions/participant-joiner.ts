@@ -24,6 +24,7 @@ import {
   type TransactionId,
 } from '../../coordinator/transactions/transaction-types.ts'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { Results } from './peer-requests.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
@@ -72,13 +73,8 @@ class BatchedRequests<Item, Result> {
 
   async #send(brokerId: number, waiting: readonly QueuedItem<Item, Result>[]): Promise<void> {
     const items = waiting.map(({ item }) => item)
-    try {
-      const results = await this.#requests.send(brokerId, this.#type, items)
-      for (const [index, { resolve }] of waiting.entries()) resolve(results[index]!)
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      for (const { resolve } of waiting) resolve(error)
-    }
+    const results = await resultOrError(() => this.#requests.send(brokerId, this.#type, items))
+    for (const [index, { resolve }] of waiting.entries()) resolve(isStratalogError(results) ? results : results[index]!)
   }
 }
 

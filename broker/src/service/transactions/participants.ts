@@ -1,10 +1,12 @@
 /** Ends transactions in the partitions that this broker leads and the groups that it coordinates. */
 
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import type { Partition } from '../../partition/partition.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import { StagedAckResolver, type StagedAckResolverOptions } from '../queues/staged-ack-resolver.ts'
 import type { ServiceContext } from '../service-context.ts'
+import { unknownTopicId } from '../topics/topic-lookup.ts'
 
 export class Participants {
   readonly #broker: ServiceContext
@@ -20,34 +22,29 @@ export class Participants {
    * @param coordinatorEpoch the term of the coordinator that decided the outcomes.
    */
   end(markers: readonly Marker[], coordinatorEpoch: number): Promise<(true | StratalogError)[]> {
-    const ended = this.#broker.coordinator.batched(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
+    const ended = this.#broker.coordinator.batched(() =>
+      markers.map((marker) => resultOrError(() => this.#end(marker, coordinatorEpoch))),
+    )
     return Promise.all(ended)
   }
 
-  async #end(marker: Marker, coordinatorEpoch: number): Promise<true | StratalogError> {
+  async #end(marker: Marker, coordinatorEpoch: number): Promise<true> {
     // A marker's epoch is its transaction's epoch plus one.
     const { producerId, producerEpoch: nextEpoch, outcome, participant } = marker
-    try {
-      if (participant.kind === 'group') {
-        await this.#groups.end(participant.groupId, marker)
-      } else {
-        const { transactions } = this.#partition(participant.topicId, participant.partition)
-        const isCommit = outcome === 'commit'
-        await transactions.end({ producerId, producerEpoch: nextEpoch - 1, nextEpoch, isCommit, coordinatorEpoch })
-      }
-      return true
-    } catch (error) {
-      if (isStratalogError(error)) return error
-      throw error
+    if (participant.kind === 'group') {
+      await this.#groups.end(participant.groupId, marker)
+    } else {
+      const { transactions } = this.#partition(participant.topicId, participant.partition)
+      const isCommit = outcome === 'commit'
+      await transactions.end({ producerId, producerEpoch: nextEpoch - 1, nextEpoch, isCommit, coordinatorEpoch })
     }
+    return true
   }
 
   #partition(topicId: string, partition: number): Partition {
     const { image, registry } = this.#broker
     const topic = image().topicsById.get(topicId)
-    const found = topic === undefined ? null : registry.get(topic.name, partition, Buffer.from(topicId, 'hex'))
-    if (found === null) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-    if (isStratalogError(found)) throw found
-    return found
+    if (topic === undefined) throw unknownTopicId(topicId)
+    return orThrow(registry.get(topic.name, partition, Buffer.from(topicId, 'hex')))
   }
 }

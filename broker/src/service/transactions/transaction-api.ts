@@ -14,8 +14,10 @@ import type {
 } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { roleOf } from '../../metadata/sites.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import { CLUSTER } from '../../security/access-control.ts'
-import { invalidField } from '../invalid-field.ts'
+import { checkOptionalTopicId, invalidField } from '../invalid-field.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
 import { PRODUCER_PERMISSIONS } from '../produce/produce-api.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
@@ -32,13 +34,6 @@ import { runOnCoordinators } from './run-on-coordinators.ts'
 import type { TransactionContext } from './transaction-context.ts'
 
 export type { TransactionId, TransactionSummary }
-
-export interface NamedPartition {
-  readonly topic: string
-  readonly partition: number
-  /** 16 bytes; empty = look up the topic by name. */
-  readonly topicId: Uint8Array
-}
 
 /** A client's request to commit or abort one transaction. */
 export interface TransactionEnding {
@@ -89,8 +84,7 @@ export class TransactionApi {
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
     const { access, requests, brokerId, transactionLocator, topic } = this.#broker
-    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS)
-    if (error !== null) throw error
+    orThrow(access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS))
     await topic.ensureReady(() => transactionLocator.coordinatorIds().length > 0)
     const coordinatorIds = transactionLocator.coordinatorIds()
     // Prefer this broker as the coordinator, which avoids forwarding.
@@ -117,9 +111,7 @@ export class TransactionApi {
         const authorized = await this.#toAuthorizedRequest(context, ending)
         const mayLackRecords = ending.outcome === 'commit' && (await haveAllBrokersStartedWithin(ending.ageMs))
         const coordinatorId = this.#broker.transactionLocator.coordinatorOf(ending.transaction.producerId)
-        const brokerEntries = byBroker.get(coordinatorId) ?? []
-        byBroker.set(coordinatorId, brokerEntries)
-        brokerEntries.push({ position, ending: { ...authorized, mayLackRecords } })
+        byBroker.getOrInsert(coordinatorId, []).push({ position, ending: { ...authorized, mayLackRecords } })
       } catch (error) {
         ended[position] = failedResponse(error)
       }
@@ -143,14 +135,8 @@ export class TransactionApi {
     const { access, transactionLocator, requests } = this.#broker
     access.assert(context, 'describe', 'cluster', CLUSTER)
     const leaderlessErrors = transactionLocator.leaderlessErrors()
-    const lists = transactionLocator.coordinatorIds().map(async (brokerId): Promise<Results<TransactionSummary>> => {
-      try {
-        return await requests.send(brokerId, LIST_TRANSACTIONS, null)
-      } catch (error) {
-        if (isStratalogError(error)) return [error]
-        throw error
-      }
-    })
+    const listAt = (brokerId: number) => resultOrError(() => requests.send(brokerId, LIST_TRANSACTIONS, null))
+    const lists = transactionLocator.coordinatorIds().map(listAt)
     return [...(await Promise.all(lists)).flat(), ...leaderlessErrors]
   }
 
@@ -211,9 +197,7 @@ export class TransactionApi {
   async #partitionOf(context: RequestContext, named: NamedPartition): Promise<Participant> {
     const { access, lookup, image } = this.#broker
     const { topic, partition, topicId: idBytes } = named
-    if (idBytes.length !== 0 && idBytes.length !== 16) {
-      throw invalidField('topic_id', `a topic id has 16 bytes, not ${idBytes.length}`)
-    }
+    orThrow(checkOptionalTopicId(idBytes))
     access.assert(context, 'write', 'topic', topic)
     if (idBytes.length === 0) {
       const { topicId } = await lookup.partition(topic, partition)

@@ -50,9 +50,7 @@ export class TransactionDescriptions {
       const name = participant.kind === 'partition' ? image().topicsById.get(participant.topicId)?.name : undefined
       if (participant.kind !== 'partition' || name === undefined) continue
       if (!access.allows(context, 'describe', 'topic', name)) continue
-      const partitions = topics.get(name) ?? []
-      topics.set(name, partitions)
-      partitions.push(participant.partition)
+      topics.getOrInsert(name, []).push(participant.partition)
     }
     const { ageMs, participants: _, ...otherFields } = summary
     const beganAtMs = ageMs === null ? null : clock.nowMs() - ageMs

@@ -4,7 +4,7 @@
  * RegisteredTransactions, the coordinator serves these requests.
  */
 
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
@@ -31,9 +31,7 @@ export class TransactionsV1 {
     const { requests, transactions } = broker
     requests.serve(TRANSLATE_TRANSACTIONS, (translateRequests) =>
       runOnCoordinators(transactions, translateRequests, async (translateRequest, active) => {
-        const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs))
-        if (translation instanceof StratalogError) throw translation
-        return translation
+        return orThrow(await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs)))
       }),
     )
   }
@@ -108,14 +106,12 @@ export class TransactionsV1 {
     command: TransactionCommand<StratalogError | null>,
   ): Promise<void> {
     const { transactions, clock } = this.#broker
-    const identityError = checkProducerIdentity(transactionalId, transaction)
-    if (identityError !== null) throw identityError
+    orThrow(checkProducerIdentity(transactionalId, transaction))
     const run = async (): Promise<StratalogError | null> => {
       const active = transactions.activeOfTransactionalId(transactionalId)
       await active.ensureFreshIds(1)
       return await active.run(command)
     }
-    const error = await retryTransient(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
-    if (error !== null) throw error
+    orThrow(await retryTransient(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS'))
   }
 }

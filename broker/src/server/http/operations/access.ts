@@ -86,15 +86,11 @@ function namesOf({ user, clientId, address }: QuotaEntity): Pick<Quota, 'user' |
 }
 
 function groupByEntity(quotas: readonly Quota[]): QuotaChange[] {
-  const changes = new Map<string, { entity: QuotaEntity; quotas: QuotaChange['quotas'][number][] }>()
-  for (const quota of quotas) {
-    const entity = namesOf(quota)
-    const key = JSON.stringify(entity)
-    const change = changes.get(key) ?? { entity, quotas: [] }
-    change.quotas.push({ key: quota.key, value: quota.value })
-    changes.set(key, change)
-  }
-  return [...changes.values()]
+  const byEntity = Map.groupBy(quotas, (quota) => JSON.stringify(namesOf(quota)))
+  return Array.from(byEntity.values(), (changes) => ({
+    entity: namesOf(changes[0]!),
+    quotas: changes.map(({ key, value }) => ({ key, value })),
+  }))
 }
 
 function sessionHandlers({ services, authenticator, settings }: HandlerOptions) {

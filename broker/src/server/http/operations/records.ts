@@ -1,4 +1,5 @@
 /** Handlers that write, read, search and follow the records of a topic through any broker. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
@@ -6,6 +7,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import type { FetchApi } from '../../../service/fetch/fetch-api.ts'
 import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { decodeRecords } from '../../../service/plain-records/record-messages.ts'
+import { ANY_TOPIC_ID, singleRecordRequest } from '../../../service/plain-records/record-types.ts'
 import type { LiveRecords } from '../../../service/record-search/live-records.ts'
 import type { TopicDecoder } from '../../../service/record-search/topic-decoder.ts'
 import { assertAuthorized, whileAuthorized } from '../../../service/request-context.ts'
@@ -24,8 +26,6 @@ const UNSENT_POLL_INTERVAL_MS = 100
 
 /** Maximum size of one response, unless its first record is larger. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
-/** An empty topic id, which skips the id check. */
-const ANY_TOPIC_ID = new Uint8Array()
 
 export function recordHandlers({ services }: HandlerOptions): Handlers<RecordsOperations> {
   const { fetch, groups } = services
@@ -109,10 +109,7 @@ function singleRecordHandlers(fetch: FetchApi, groups: GroupApi) {
       return respond(call, response, decode)
     },
     downloadValue: async (call, { topic, partition, offset }) => {
-      const query = { topic, partition, topicId: ANY_TOPIC_ID, offset, anchor: null, timestampMs: null }
-      // The first record is always returned, regardless of the byte limit.
-      const request = { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
-      const [result] = await fetch.fetchRecords(call, request)
+      const [result] = await fetch.fetchRecords(call, singleRecordRequest(topic, partition, offset))
       if (result!.error !== null) throw result!.error
       const [record] = decodeRecords(result!.records)
       if (record?.offset !== offset || record.value === null) {

@@ -80,12 +80,8 @@ function lifecycleHandlers({ services, clock }: HandlerOptions) {
       return await changedTopicAsJson(services, call, await topics.addPartitions(call, request))
     },
     changeReplicationFactor: async (call, { topic, dryRun }, { replicationFactor }) => {
-      const changed = await topics.changeReplicationFactor(call, {
-        name: topic,
-        replicationFactor,
-        validateOnly: dryRun,
-      })
-      return { moves: movesOf(changed) }
+      const request = { name: topic, replicationFactor, validateOnly: dryRun }
+      return { moves: movesOf(await topics.changeReplicationFactor(call, request)) }
     },
     listTopicGroups: async (call, { topic }) => {
       await topicList.describe(call, topic)

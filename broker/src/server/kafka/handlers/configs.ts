@@ -88,7 +88,7 @@ async function describeConfigs(
             ...settingMessage(setting),
             value: describedValue(setting),
             synonyms: includeSynonyms ? synonymMessages(setting) : [],
-            configType: settingTypeNumber(setting.type),
+            configType: TYPES[setting.type],
             documentation: includeDocumentation ? setting.documentation : null,
           })),
       }
@@ -197,10 +197,6 @@ export function settingMessage({
   isReadOnly,
 }: DescribedSetting): Pick<ConfigMessage, 'name' | 'value' | 'readOnly' | 'configSource' | 'isSensitive'> {
   return { name, value, readOnly: isReadOnly, configSource: SOURCES[source], isSensitive: value === null }
-}
-
-function settingTypeNumber(type: SettingType): number {
-  return TYPES[type]
 }
 
 /** The value as DescribeConfigs reports it. Kafka prints a double in Java's format, such as `1.0`. */

@@ -14,8 +14,8 @@ import type { GroupHeartbeat } from '../../../service/groups/group-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import { authorizedOperations } from '../authorized-operations.ts'
-import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
-import { type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorHandler, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { mapGroupResults } from '../item-results.ts'
 
 const JOIN_EPOCH = 0
 const STATIC_LEAVE_EPOCH = -2
@@ -39,22 +39,20 @@ export function consumerGroupHandlers(services: ClientServices): readonly KafkaH
 }
 
 function heartbeatHandler({ groups, access }: ClientServices): KafkaHandler {
-  return kafkaHandler(ConsumerGroupHeartbeat, [0, 1], async (context, request) => {
+  return coordinatorHandler(ConsumerGroupHeartbeat, [0, 1], async (context, request) => {
     // In version 0 the coordinator generates the member id.
     const memberId = request.memberId === '' && request.memberEpoch === JOIN_EPOCH ? randomUUID() : request.memberId
-    try {
-      const validationError = checkHeartbeat(request, context.apiVersion)
-      if (validationError !== null) {
-        access.assert(context, 'read', 'group', request.groupId)
-        throw validationError
-      }
-      const result = await groups.heartbeat(context, heartbeatOf(request, memberId, context.clientId))
-      const { memberEpoch, heartbeatIntervalMs, assignment } = result
-      context.setSessionTimeout(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
-      return { memberId, memberEpoch, heartbeatIntervalMs, assignment: assignmentOf(assignment?.partitions) }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
+    const validationError = checkHeartbeat(request, context.apiVersion)
+    if (validationError !== null) {
+      access.assert(context, 'read', 'group', request.groupId)
+      throw validationError
     }
+    const result = await groups.heartbeat(context, heartbeatOf(request, memberId, context.clientId))
+    const { memberEpoch, heartbeatIntervalMs, assignment } = result
+    context.setSessionTimeout(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
+    // Null if the assignment is unchanged.
+    const assigned = assignment && { topicPartitions: assignment.partitions.map(withHexTopicId) }
+    return { memberId, memberEpoch, heartbeatIntervalMs, assignment: assigned }
   })
 }
 
@@ -106,34 +104,23 @@ interface AssignedTopic {
   readonly partitions: readonly number[]
 }
 
-/** Returns null if the assignment is unchanged. */
-function assignmentOf(
-  partitions: readonly TopicPartitions[] | undefined,
-): { readonly topicPartitions: readonly AssignedTopic[] } | null {
-  return partitions === undefined ? null : { topicPartitions: partitions.map(withHexTopicId) }
-}
-
 function describeHandler({ groups, access }: ClientServices): KafkaHandler {
   return kafkaHandler(ConsumerGroupDescribe, [0, 1], async (context, { groupIds, includeAuthorizedOperations }) => {
     const describe = async (groupId: string) => {
-      try {
-        const { state, groupEpoch, assignor, members } = await groups.classic.describeServerAssigned(context, groupId)
-        return {
-          groupId,
-          groupState: STATES[state],
-          groupEpoch,
-          assignorName: assignor,
-          assignmentEpoch: members[0]?.targetEpoch ?? groupEpoch,
-          members: members.map(describedMember),
-          ...(includeAuthorizedOperations
-            ? { authorizedOperations: authorizedOperations(access, context, 'group', groupId) }
-            : {}),
-        }
-      } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
+      const { state, groupEpoch, assignor, members } = await groups.classic.describeServerAssigned(context, groupId)
+      return {
+        groupId,
+        groupState: STATES[state],
+        groupEpoch,
+        assignorName: assignor,
+        assignmentEpoch: members[0]?.targetEpoch ?? groupEpoch,
+        members: members.map(describedMember),
+        ...(includeAuthorizedOperations
+          ? { authorizedOperations: authorizedOperations(access, context, 'group', groupId) }
+          : {}),
       }
     }
-    return { groups: await Promise.all(groupIds.map(describe)) }
+    return { groups: await mapGroupResults(groupIds, describe) }
   })
 }
 

@@ -1,10 +1,12 @@
 /** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: classic groups, with client-side assignment. */
+
+import type { HeartbeatRequest } from '@stratalog/kafka'
 import { Heartbeat, JoinGroup, KAFKA_ERRORS, LeaveGroup, SyncGroup } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClassicGroupApi, ClassicIdentity } from '../../../service/groups/classic-group-api.ts'
 import { revocationOf, whileAuthorized } from '../../../service/request-context.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
-import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on, a new member is given its id before it joins. */
 const MEMBER_ID_REQUIRED_VERSION = 4
@@ -92,38 +94,22 @@ function syncHandler(groups: ClassicGroupApi): KafkaHandler {
 }
 
 function heartbeatHandler(groups: ClassicGroupApi): KafkaHandler {
-  return kafkaHandler(Heartbeat, [0, 4], async (context, request) => {
+  return coordinatorHandler(Heartbeat, [0, 4], async (context, request) => {
     context.setSessionTimeout(0)
-    try {
-      await groups.heartbeat(context, request.groupId, identityOf(request))
-      return {}
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error) }
-    }
+    await groups.heartbeat(context, request.groupId, identityOf(request))
+    return {}
   })
 }
 
 function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
-  return kafkaHandler(LeaveGroup, [0, 5], async (context, { groupId, memberId, members }) => {
+  return coordinatorHandler(LeaveGroup, [0, 5], async (context, { groupId, memberId, members }) => {
     const isSingleMember = context.apiVersion < BATCHED_LEAVE_VERSION
     const leaves = isSingleMember
       ? [{ memberId, instanceId: null }]
       : members.map((each) => ({ memberId: each.memberId, instanceId: instanceIdOf(each) }))
-    try {
-      const errors = await groups.leave(context, groupId, leaves)
-      if (isSingleMember) return { errorCode: codeOf(errors[0]) }
-      return {
-        members: leaves.map((leave, i) => {
-          return {
-            memberId: leave.memberId,
-            groupInstanceId: members[i]!.groupInstanceId,
-            errorCode: codeOf(errors[i]),
-          }
-        }),
-      }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error) }
-    }
+    const errors = await groups.leave(context, groupId, leaves)
+    if (isSingleMember) return { errorCode: codeOf(errors[0]) }
+    return { members: members.map(({ reason: _, ...member }, i) => ({ ...member, errorCode: codeOf(errors[i]) })) }
   })
 }
 
@@ -136,11 +122,7 @@ function waitErrorCode(context: KafkaContext, error: unknown): number {
   return hasSessionEnded ? KAFKA_ERRORS.REBALANCE_IN_PROGRESS : coordinatorErrorCode(error)
 }
 
-function identityOf(request: {
-  readonly memberId: string
-  readonly groupInstanceId: string | null
-  readonly generationId: number
-}): ClassicIdentity {
+function identityOf(request: Pick<HeartbeatRequest, 'memberId' | 'groupInstanceId' | 'generationId'>): ClassicIdentity {
   return { memberId: request.memberId, instanceId: instanceIdOf(request), generation: request.generationId }
 }
 

@@ -1,4 +1,6 @@
 /** OffsetCommit, OffsetFetch, OffsetDelete: committed offsets, which clients of all protocols share. */
+
+import type { OffsetFetchRequest } from '@stratalog/kafka'
 import {
   type Draft,
   KAFKA_ERRORS,
@@ -19,7 +21,7 @@ import type {
 } from '../../../service/groups/classic-group-api.ts'
 import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
-import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { instanceIdOf } from './group-members.ts'
 
 /** From this version on a request can query several groups, each with its own result. */
@@ -101,11 +103,8 @@ function committerOf(request: CommitRequest): ClassicIdentity | null {
   return { memberId, instanceId, generation: generationIdOrMemberEpoch }
 }
 
-interface RequestedTopic {
-  readonly name: string
-  readonly topicId: string
-  readonly partitionIndexes: readonly number[]
-}
+type RequestedGroup = OffsetFetchRequest['groups'][number]
+type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
 
 type FetchedGroup = Draft<OffsetFetchResponse['groups'][number]>
 
@@ -113,12 +112,12 @@ function fetchHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(OffsetFetch, [1, 10], async (context, request) => {
     const { requireStable } = request
     if (context.apiVersion >= MULTIPLE_GROUPS_SINCE) {
-      const fetched = request.groups.map((each) => fetchGroup(groups, context, { ...each, requireStable }))
+      const fetched = request.groups.map((each) => fetchGroup(groups, context, each, requireStable))
       return { groups: await Promise.all(fetched) }
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: NO_UUID })) ?? null
-    const requested = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics, requireStable }
-    const { topics: fetched = [], errorCode = 0 } = await fetchGroup(groups, context, requested)
+    const requested = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics }
+    const { topics: fetched = [], errorCode = 0 } = await fetchGroup(groups, context, requested, requireStable)
     return { topics: fetched.map(({ name = '', partitions = [] }) => ({ name, partitions })), errorCode }
   })
 }
@@ -126,15 +125,9 @@ function fetchHandler(groups: ClassicGroupApi): KafkaHandler {
 async function fetchGroup(
   groups: ClassicGroupApi,
   context: KafkaContext,
-  request: {
-    readonly groupId: string
-    readonly memberId: string | null
-    readonly memberEpoch: number
-    readonly topics: readonly RequestedTopic[] | null
-    readonly requireStable: boolean
-  },
+  { groupId, memberId, memberEpoch, topics }: RequestedGroup,
+  requireStable: boolean,
 ): Promise<FetchedGroup> {
-  const { groupId, memberId, memberEpoch, topics, requireStable } = request
   const member = memberId === null && memberEpoch < 0 ? null : { memberId: memberId ?? '', memberEpoch }
   try {
     const partitions = topics?.map(({ name, topicId, partitionIndexes }) => {
@@ -163,8 +156,7 @@ function topicsOf(
     const topicId = Buffer.from(result.topicId).toString('hex')
     // Skip offsets of a deleted topic, which cannot be read.
     if (requested === null && result.topic === '') continue
-    const topic = byTopic.get(topicId) ?? { name: result.topic, topicId, results: new Map() }
-    byTopic.set(topicId, topic)
+    const topic = byTopic.getOrInsertComputed(topicId, () => ({ name: result.topic, topicId, results: new Map() }))
     topic.results.set(result.partition, result)
   }
   if (requested === null) {
@@ -219,24 +211,20 @@ function failedTopic({ name, topicId, partitionIndexes }: RequestedTopic, errorC
 }
 
 function deleteHandler(groups: GroupApi): KafkaHandler {
-  return kafkaHandler(OffsetDelete, [0, 0], async (context, { groupId, topics }) => {
+  return coordinatorHandler(OffsetDelete, [0, 0], async (context, { groupId, topics }) => {
     const requestedTopics = topics.map(({ name, partitions }) => {
       return { ...topicOf(name, NO_UUID), partitions: partitions.map(({ partitionIndex }) => partitionIndex) }
     })
-    try {
-      const results = await groups.deleteOffsets(context, groupId, requestedTopics, true)
-      const errorsByPartition = new Map(results.map(({ topic, partition, error }) => [`${topic}/${partition}`, error]))
-      return {
-        topics: topics.map(({ name, partitions }) => ({
-          name,
-          partitions: partitions.map(({ partitionIndex }) => {
-            const error = errorsByPartition.get(`${name}/${partitionIndex}`) ?? null
-            return { partitionIndex, errorCode: error === null ? 0 : coordinatorErrorCode(error) }
-          }),
-        })),
-      }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error) }
+    const results = await groups.deleteOffsets(context, groupId, requestedTopics, true)
+    const errorsByPartition = new Map(results.map(({ topic, partition, error }) => [`${topic}/${partition}`, error]))
+    return {
+      topics: topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex }) => {
+          const error = errorsByPartition.get(`${name}/${partitionIndex}`) ?? null
+          return { partitionIndex, errorCode: error === null ? 0 : coordinatorErrorCode(error) }
+        }),
+      })),
     }
   })
 }

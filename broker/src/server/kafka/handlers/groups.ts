@@ -12,11 +12,13 @@ import { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { LeaderEndpoint } from '../../../service/cluster/broker-addresses.ts'
 import type { ClassicDescription, GroupSummary } from '../../../service/groups/classic-group-api.ts'
+import { invalidField } from '../../../service/invalid-field.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi } from '../../../service/share-groups/share-api.ts'
 import { authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
-import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorErrorFields, mapGroupResults } from '../item-results.ts'
 
 /** From this version on a request can look up several coordinators. */
 const BATCHED_LOOKUP_VERSION = 4
@@ -60,8 +62,7 @@ function findHandler({ groups, transactions, locator }: ClientServices): KafkaHa
         const { host, port } = endpoint
         return { key: id, nodeId: leaderId, host, port, errorCode: 0, errorMessage: null }
       } catch (error) {
-        const errorCode = coordinatorErrorCode(error)
-        return { key: id, nodeId: -1, host: '', port: -1, errorCode, errorMessage: errorMessageOf(error) }
+        return { key: id, nodeId: -1, host: '', port: -1, ...coordinatorErrorFields(error) }
       }
     }
     if (context.apiVersion >= BATCHED_LOOKUP_VERSION)
@@ -73,35 +74,31 @@ function findHandler({ groups, transactions, locator }: ClientServices): KafkaHa
 
 function unsupportedKeyType(keyType: number): StratalogError {
   const text = `coordinators of type ${keyType} are not supported: use type ${GROUP_KEY_TYPE} for consumer groups or type ${TRANSACTION_KEY_TYPE} for transactions`
-  return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'key_type' } })
+  return invalidField('key_type', text)
 }
 
 /** Lists only the groups that this broker coordinates. Clients query all brokers and merge the responses. */
 function listHandler({ groups, shares }: ClientServices): KafkaHandler {
-  return kafkaHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
+  return coordinatorHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
     const matchesFilter = (filter: readonly string[], value: string): boolean =>
       filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase())
-    try {
-      const listed = groups.classic.list(context).map(({ groupId, protocolType, state, classicState, isForQueues }) => {
-        if (isForQueues === true) {
-          const groupState = shares.memberCount(groupId) > 0 ? STATES.stable : STATES.empty
-          return { groupId, protocolType: SHARE_TYPE, groupState, groupType: SHARE_TYPE }
-        }
-        return {
-          groupId,
-          protocolType,
-          groupState: classicState === null ? STATES[state] : CLASSIC_STATES[classicState],
-          // As in Kafka, a group that has only offsets counts as classic.
-          groupType: classicState === null && protocolType !== '' ? 'consumer' : 'classic',
-        }
-      })
-      return {
-        groups: listed.filter(({ groupState, groupType }) => {
-          return matchesFilter(statesFilter, groupState) && matchesFilter(typesFilter, groupType)
-        }),
+    const listed = groups.classic.list(context).map(({ groupId, protocolType, state, classicState, isForQueues }) => {
+      if (isForQueues === true) {
+        const groupState = shares.memberCount(groupId) > 0 ? STATES.stable : STATES.empty
+        return { groupId, protocolType: SHARE_TYPE, groupState, groupType: SHARE_TYPE }
       }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error) }
+      return {
+        groupId,
+        protocolType,
+        groupState: classicState === null ? STATES[state] : CLASSIC_STATES[classicState],
+        // As in Kafka, a group that has only offsets counts as classic.
+        groupType: classicState === null && protocolType !== '' ? 'consumer' : 'classic',
+      }
+    })
+    return {
+      groups: listed.filter(({ groupState, groupType }) => {
+        return matchesFilter(statesFilter, groupState) && matchesFilter(typesFilter, groupType)
+      }),
     }
   })
 }
@@ -147,13 +144,9 @@ function describeHandler({ groups, access }: ClientServices): KafkaHandler {
 function deleteHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(DeleteGroups, [0, 3], async (context, { groupsNames }) => {
     const remove = async (groupId: string) => {
-      try {
-        await shares.deleteGroup(context, groupId)
-        return { groupId }
-      } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
-      }
+      await shares.deleteGroup(context, groupId)
+      return { groupId }
     }
-    return { results: await Promise.all(groupsNames.map(remove)) }
+    return { results: await mapGroupResults(groupsNames, remove) }
   })
 }

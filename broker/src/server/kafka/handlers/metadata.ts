@@ -181,16 +181,8 @@ async function describePartitions(
   const names = (requested.length === 0 ? await locator.all(context) : requested).map(({ name }) => name)
   const ordered = [...new Set(names)].sort().filter((name) => cursor === null || name >= cursor.topicName)
   const limit = Math.min(Math.max(1, responsePartitionLimit), PARTITION_COUNT_MAX)
-  const page = pageOf(
-    await locator.find(
-      context,
-      ordered.map((name) => ({ name })),
-      false,
-    ),
-    ordered,
-    cursor,
-    limit,
-  )
+  const references = ordered.map((name) => ({ name }))
+  const page = pageOf(await locator.find(context, references, false), ordered, cursor, limit)
   const operationsOn = (name: string): number => authorizedOperations(access, context, 'topic', name)
   return {
     topics: page.topics.map(({ name, topic, partitions }) => {
@@ -208,10 +200,7 @@ async function describePartitions(
   }
 }
 
-interface Cursor {
-  readonly topicName: string
-  readonly partitionIndex: number
-}
+type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>
 
 interface Page {
   readonly topics: readonly PageTopic[]

@@ -16,12 +16,12 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { FetchApi } from '../../../service/fetch/fetch-api.ts'
 import type { RecordOffset, RecordOffsetQuery } from '../../../service/fetch/record-offsets.ts'
+import { ANY_TOPIC_ID } from '../../../service/plain-records/record-types.ts'
 import type { NamedPartition } from '../../../service/produce/batch-appender.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { isolationOf } from '../isolation.ts'
 import { mapItemResults } from '../item-results.ts'
-import { ANY_TOPIC_ID } from '../named-topic.ts'
 
 export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 

@@ -20,6 +20,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isTransactional } from '@stratalog/proto/records'
 import { enableRefCounting, REF_COUNTED_BYTES_MIN } from '../../../runtime/frame-memory.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
+import { ANY_TOPIC_ID } from '../../../service/plain-records/record-types.ts'
 import {
   type Acks,
   type BatchAppender,
@@ -28,10 +29,9 @@ import {
   type ProduceOutcome,
   SchemaViolationError,
 } from '../../../service/produce/batch-appender.ts'
-import type { TransactionalBatch } from '../../../service/transactions/batch-gate.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { ANY_TOPIC_ID, LeaderHints, resolveTopicName } from '../named-topic.ts'
+import { LeaderHints, resolveTopicName } from '../named-topic.ts'
 import { type BatchRejection, copyIfBufferOversized, rejectionOf } from './produced-batch.ts'
 import { registerProducer } from './transactions.ts'
 
@@ -96,9 +96,6 @@ async function produce(
 class RequestAppender {
   /** The outcomes of all partitions, in the order of the request. */
   readonly done: Promise<readonly Outcome[]>
-  readonly #version: number
-  /** Whether the client predates KIP-890, and keeps one epoch for all its transactions. */
-  readonly #isTransactionV1: boolean
   readonly #acks: Acks | undefined
   readonly #timeoutMs: number
   readonly #appender: BatchAppender
@@ -111,8 +108,6 @@ class RequestAppender {
   #resolve: (outcomes: readonly Outcome[]) => void = () => {}
 
   constructor(services: ProduceServices, context: KafkaContext, request: ProduceRequest) {
-    this.#version = context.apiVersion
-    this.#isTransactionV1 = context.apiVersion < IMPLICIT_ADD_PARTITION_SINCE
     this.#services = services
     this.#context = context
     this.#acks = acksOf(request)
@@ -149,7 +144,7 @@ class RequestAppender {
     else if (isStratalogError(topic)) done({ kind: 'error', error: topic })
     else {
       const { transactionalId } = request
-      const rejection = rejectionOf(records, this.#version, transactionalId)
+      const rejection = rejectionOf(records, this.#context.apiVersion, transactionalId)
       const options = {
         acks: this.#acks,
         timeoutMs: this.#timeoutMs,
@@ -162,21 +157,17 @@ class RequestAppender {
         const append = (): void =>
           this.#appender.append({ topic, partition, topicId: ANY_TOPIC_ID }, batch, options, done)
         if (transactionalId === null || !isTransactional(batch, 0)) append()
-        else
-          this.#appendInTransaction(
-            { transactionalId, topic, partition, batch, isTransactionV1: this.#isTransactionV1 },
-            append,
-            done,
-          )
+        else {
+          // Such a client predates KIP-890, and keeps one epoch for all its transactions.
+          const isTransactionV1 = this.#context.apiVersion < IMPLICIT_ADD_PARTITION_SINCE
+          const held = { transactionalId, topic, partition, batch, isTransactionV1 }
+          this.#services.transactions.batches.holdUntilReady(this.#context, held, (error) => {
+            if (error === null) append()
+            else done({ kind: 'error', error })
+          })
+        }
       }
     }
-  }
-
-  #appendInTransaction(batch: TransactionalBatch, append: () => void, done: (outcome: Outcome) => void): void {
-    this.#services.transactions.batches.holdUntilReady(this.#context, batch, (error) => {
-      if (error === null) append()
-      else done({ kind: 'error', error })
-    })
   }
 
   #completeOne(): void {

@@ -29,7 +29,7 @@ import type { ClientServices } from '../../../service/client-services.ts'
 import type { PartitionName } from '../../../service/cluster/cluster-api.ts'
 import type { QuorumMember, ReplicaApi } from '../../../service/cluster/replica-api.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { errorFields, mapItemResults, orAuthorizationError, topLevelError } from '../item-results.ts'
+import { mapItemResults, orAuthorizationError, outcomeFields, topLevelError } from '../item-results.ts'
 
 type ErrorCodeOf = (path: string, topic: string, partition: number) => number
 
@@ -124,7 +124,7 @@ async function alterReassignments(
       name,
       partitions: partitions.map(({ partition, error }) => ({
         partitionIndex: partition,
-        ...optionalErrorFields(error),
+        ...outcomeFields(error),
       })),
     })),
   }
@@ -169,7 +169,7 @@ async function electLeaders(
 
 function electionResult({ error, isNeeded }: Pick<Election, 'error' | 'isNeeded'>) {
   if (isNeeded || error !== null) {
-    const fields = optionalErrorFields(error)
+    const fields = outcomeFields(error)
     if (!isStratalogError(error, 'INELIGIBLE_REPLICA')) return fields
     return { ...fields, errorCode: KAFKA_ERRORS.PREFERRED_LEADER_NOT_AVAILABLE }
   }
@@ -252,21 +252,11 @@ function memberMessage(member: QuorumMember, includesDirectoryId: boolean) {
   }
 }
 
-function optionalErrorFields(error: StratalogError | null) {
-  return error === null ? { errorMessage: null } : errorFields(error)
-}
-
 function groupByTopic<Item extends PartitionName, Message>(
   items: readonly Item[],
   message: (topic: string, partitions: readonly Item[]) => Message,
 ): Message[] {
-  const topics = new Map<string, Item[]>()
-  for (const item of items) {
-    const topicItems = topics.get(item.topic)
-    if (topicItems === undefined) topics.set(item.topic, [item])
-    else topicItems.push(item)
-  }
-  return [...topics].map(([topic, partitions]) => message(topic, partitions))
+  return [...Map.groupBy(items, ({ topic }) => topic)].map(([topic, partitions]) => message(topic, partitions))
 }
 
 function errorCodeResolver(replicas: ReplicaApi, context: KafkaContext): ErrorCodeOf {

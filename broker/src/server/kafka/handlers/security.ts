@@ -35,16 +35,17 @@ import {
   SCRAM_MECHANISMS,
   StratalogError,
 } from '@stratalog/proto'
+import { resultOrError } from '../../../runtime/result-or-error.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { AclApi } from '../../../service/security/acl-api.ts'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
-import type { QuotaApi, QuotaEntity, QuotaFilter } from '../../../service/security/quota-api.ts'
+import type { QuotaApi, QuotaChange, QuotaEntity, QuotaFilter } from '../../../service/security/quota-api.ts'
 import type { SecurityApi } from '../../../service/security/security-api.ts'
 import { type ScramMechanism, type UserApi, verifierOfSaltedPassword } from '../../../service/security/user-api.ts'
 import { requireCodeName, requireCodeNameOrWildcard } from '../../known-code.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
+import { errorFields, NO_ERROR, outcomeFields, resultsOrError } from '../item-results.ts'
 
 /** Maps Kafka's entity types to the fields of a quota entity. */
 const ENTITY_FIELDS: ReadonlyMap<string, keyof QuotaEntity> = new Map([
@@ -83,21 +84,16 @@ async function describeAcls(
   context: KafkaContext,
   request: DescribeAclsRequest,
 ): Promise<Draft<DescribeAclsResponse>> {
-  try {
-    type Resource = DescribeAclsResponse['resources'][number]
-    const resources = new Map<string, Omit<Resource, 'acls'> & { readonly acls: Resource['acls'][number][] }>()
-    for (const acl of await acls.list(context, aclFilterOf(request))) {
-      const { resourceType, resourceName, patternType, ...entry } = aclMessage(acl)
-      const key = `${resourceType} ${patternType} ${resourceName}`
-      const resource = resources.get(key) ?? { resourceType, resourceName, patternType, acls: [] }
-      resource.acls.push(entry)
-      resources.set(key, resource)
-    }
-    return { errorMessage: null, resources: [...resources.values()] }
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return errorFields(error)
+  const found = await resultOrError(() => acls.list(context, aclFilterOf(request)))
+  if (isStratalogError(found)) return errorFields(found)
+  type Resource = DescribeAclsResponse['resources'][number]
+  const resources = new Map<string, Omit<Resource, 'acls'> & { readonly acls: Resource['acls'][number][] }>()
+  for (const acl of found) {
+    const { resourceType, resourceName, patternType, ...entry } = aclMessage(acl)
+    const key = `${resourceType} ${patternType} ${resourceName}`
+    resources.getOrInsert(key, { resourceType, resourceName, patternType, acls: [] }).acls.push(entry)
   }
+  return { errorMessage: null, resources: [...resources.values()] }
 }
 
 async function createAcls(
@@ -106,7 +102,7 @@ async function createAcls(
   { creations }: CreateAclsRequest,
 ): Promise<Draft<CreateAclsResponse>> {
   const errors = await resultsOrError(creations, () => acls.create(context, creations, newAclOf))
-  return { results: errors.map((error) => (error === null ? NO_ERROR : errorFields(error))) }
+  return { results: errors.map(outcomeFields) }
 }
 
 async function deleteAcls(
@@ -173,20 +169,17 @@ async function describeUsers(
   context: KafkaContext,
   request: DescribeUserScramCredentialsRequest,
 ): Promise<Draft<DescribeUserScramCredentialsResponse>> {
-  try {
-    const names = (request.users ?? []).map(({ name }) => name)
-    const results = (await users.list(context, names)).map((each) => {
-      if ('error' in each) return { user: each.user, ...errorFields(each.error) }
-      const credentialInfos = each.credentials.map(({ mechanism, iterations }) => {
-        return { mechanism: SCRAM_MECHANISMS[mechanism], iterations }
-      })
-      return { user: each.user, ...NO_ERROR, credentialInfos }
+  const names = (request.users ?? []).map(({ name }) => name)
+  const found = await resultOrError(() => users.list(context, names))
+  if (isStratalogError(found)) return errorFields(found)
+  const results = found.map((each) => {
+    if ('error' in each) return { user: each.user, ...errorFields(each.error) }
+    const credentialInfos = each.credentials.map(({ mechanism, iterations }) => {
+      return { mechanism: SCRAM_MECHANISMS[mechanism], iterations }
     })
-    return { errorMessage: null, results }
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return errorFields(error)
-  }
+    return { user: each.user, ...NO_ERROR, credentialInfos }
+  })
+  return { errorMessage: null, results }
 }
 
 /** Returns one result per user, even if a request changes that user's credentials for both SCRAM mechanisms. */
@@ -195,22 +188,14 @@ async function alterUsers(
   context: KafkaContext,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,
 ): Promise<Draft<AlterUserScramCredentialsResponse>> {
-  const byUser = new Map<string, Alteration[]>()
-  for (const alteration of [...deletions, ...upsertions]) {
-    const others = byUser.get(alteration.name)
-    if (others === undefined) byUser.set(alteration.name, [alteration])
-    else others.push(alteration)
-  }
+  const byUser = Map.groupBy([...deletions, ...upsertions], ({ name }) => name)
   const names = [...byUser.keys()]
   const errors = await resultsOrError(names, () =>
     users.change(context, [...byUser], ([user, alterations]) => {
       return { user, credentials: alterations.map(credentialChange) }
     }),
   )
-  const results = errors.map((error, index) => {
-    return { user: names[index]!, ...(error === null ? NO_ERROR : errorFields(error)) }
-  })
-  return { results }
+  return { results: errors.map((error, index) => ({ user: names[index]!, ...outcomeFields(error) })) }
 }
 
 function credentialChange(alteration: Alteration) {
@@ -242,15 +227,10 @@ async function describeQuotas(
     const errorMessage = `quotas are not supported for ${JSON.stringify(unknownComponent.entityType)}`
     return { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, errorMessage, entries: null }
   }
-  try {
-    const entries = (await quotas.list(context, quotaFilterOf(request))).map((each) => {
-      return { entity: entityMessage(each.entity), values: [...each.quotas] }
-    })
-    return { errorMessage: null, entries }
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return { ...errorFields(error), entries: null }
-  }
+  const found = await resultOrError(() => quotas.list(context, quotaFilterOf(request)))
+  if (isStratalogError(found)) return { ...errorFields(found), entries: null }
+  const entries = found.map((each) => ({ entity: entityMessage(each.entity), values: each.quotas }))
+  return { errorMessage: null, entries }
 }
 
 async function alterQuotas(
@@ -258,22 +238,13 @@ async function alterQuotas(
   context: KafkaContext,
   { entries, validateOnly }: AlterClientQuotasRequest,
 ): Promise<Draft<AlterClientQuotasResponse>> {
-  const errors = await resultsOrError(entries, () =>
-    quotas.change(
-      context,
-      entries,
-      ({ entity, ops }) => ({
-        entity: entityOf(entity),
-        quotas: ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value })),
-      }),
-      { validateOnly },
-    ),
-  )
-  return {
-    entries: errors.map((error, index) => {
-      return { ...(error === null ? NO_ERROR : errorFields(error)), entity: entries[index]!.entity }
-    }),
-  }
+  const errors = await resultsOrError(entries, () => quotas.change(context, entries, quotaChangeOf, { validateOnly }))
+  return { entries: errors.map((error, index) => ({ ...outcomeFields(error), entity: entries[index]!.entity })) }
+}
+
+function quotaChangeOf({ entity, ops }: AlterClientQuotasRequest['entries'][number]): QuotaChange {
+  const quotas = ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value }))
+  return { entity: entityOf(entity), quotas }
 }
 
 function entityOf(parts: EntityMessage): QuotaEntity {

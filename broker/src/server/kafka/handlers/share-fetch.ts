@@ -6,6 +6,7 @@
  *             ─► acquire records ─► coordinator ─► their batches, from this broker's log (share-delivery.ts)
  * ```
  */
+
 import {
   type Draft,
   KAFKA_ERRORS,
@@ -23,7 +24,8 @@ import { type JobResult, MEMBER_ID_CHARS_MAX } from '../../../service/share-grou
 import { errorMessageOf, kafkaErrorCode, shareFetchErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { LeaderHints } from '../named-topic.ts'
-import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
+import type { AcknowledgementServices } from '../share-acknowledgements.ts'
+import { acknowledge } from '../share-acknowledgements.ts'
 import { ShareDelivery } from '../share-delivery.ts'
 import { CLOSING_EPOCH, type SharePartition, type ShareSession } from '../share-sessions.ts'
 import { settleRecords } from '../share-settlement.ts'
@@ -46,16 +48,16 @@ export function shareFetchHandlers(services: ShareFetchServices): readonly Kafka
 }
 
 class ShareRequest {
-  readonly #services: ShareFetchServices
+  readonly #services: AcknowledgementServices
   readonly #context: KafkaContext
   readonly #leaders: LeaderHints
   /** The partition responses, by topic id and then by partition. */
   readonly #responses = new Map<string, Map<number, PartitionResponse>>()
 
-  constructor(services: ShareFetchServices, context: KafkaContext) {
-    this.#services = services
+  constructor({ shares, topicNames, addresses }: ShareFetchServices, context: KafkaContext) {
+    this.#services = { shares, topicNames, context }
     this.#context = context
-    this.#leaders = new LeaderHints(services.addresses, context)
+    this.#leaders = new LeaderHints(addresses, context)
   }
 
   async fetch(request: ShareFetchRequest): Promise<Draft<ShareFetchResponse>> {
@@ -70,14 +72,8 @@ class ShareRequest {
     }
     const session = this.#openOrFindSession(request, shareSessionEpoch === OPENING_EPOCH)
     if ('errorCode' in session) return session
-    for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#applyAcknowledgements(
-      session,
-      request,
-    )) {
-      this.#setResponse(topicId, partitionIndex, {
-        acknowledgeErrorCode: errorCode,
-        acknowledgeErrorMessage: errorMessage,
-      })
+    for (const { topicId, partition, errorCode, errorMessage } of await acknowledge(this.#services, session, request)) {
+      this.#setResponse(topicId, partition, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage })
     }
     if (shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     else if (!isRenewAck) {
@@ -103,7 +99,7 @@ class ShareRequest {
   async acknowledge(request: ShareAcknowledgeRequest): Promise<Draft<ShareAcknowledgeResponse>> {
     const session = this.#openOrFindSession(request, false)
     if ('errorCode' in session) return session
-    const results = await this.#applyAcknowledgements(session, request)
+    const results = await acknowledge(this.#services, session, request)
     if (request.shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     return {
       ...(this.#context.apiVersion > 1 ? { acquisitionLockTimeoutMs: session.lockMs } : {}),
@@ -111,7 +107,7 @@ class ShareRequest {
         topicId,
         partitions: results
           .filter((result) => result.topicId === topicId)
-          .map(({ partitionIndex, errorCode, errorMessage }) => ({ partitionIndex, errorCode, errorMessage })),
+          .map(({ partition, errorCode, errorMessage }) => ({ partitionIndex: partition, errorCode, errorMessage })),
       })),
     }
   }
@@ -140,14 +136,6 @@ class ShareRequest {
     if (typeof session === 'number') return { errorCode: session }
     session.expire(shares.nowMs())
     return session
-  }
-
-  async #applyAcknowledgements(session: ShareSession, request: Pick<ShareAcknowledgeRequest, 'topics' | 'isRenewAck'>) {
-    const { shares, topicNames } = this.#services
-    const nameOf = (topicId: string): string | StratalogError => topicNames.resolve(this.#context, 'read', topicId)
-    const services = { context: this.#context, shares, topicNameOf: nameOf, nowMs: () => shares.nowMs() }
-    const results: readonly AcknowledgedPartition[] = await acknowledge(services, session, request)
-    return results.map(({ partition, ...result }) => ({ ...result, partitionIndex: partition }))
   }
 
   /** Acquires records and adds them to the partition responses. Returns the top-level error, or null. */
@@ -197,8 +185,7 @@ class ShareRequest {
   }
 
   #setResponse(topicId: string, partitionIndex: number, fields: PartitionResponse): void {
-    const partitions = this.#responses.get(topicId) ?? new Map<number, PartitionResponse>()
-    this.#responses.set(topicId, partitions)
+    const partitions = this.#responses.getOrInsertComputed(topicId, () => new Map())
     partitions.set(partitionIndex, { partitionIndex, ...partitions.get(partitionIndex), ...fields })
   }
 }

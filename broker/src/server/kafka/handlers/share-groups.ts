@@ -3,6 +3,7 @@
  * DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets for their progress.
  */
 
+import type { DescribeShareGroupOffsetsRequest } from '@stratalog/kafka'
 import {
   AlterShareGroupOffsets,
   DeleteShareGroupOffsets,
@@ -17,9 +18,8 @@ import type { ClientServices } from '../../../service/client-services.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { OffsetChange, ShareApi, ShareMember } from '../../../service/share-groups/share-api.ts'
 import { authorizedOperations } from '../authorized-operations.ts'
-import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
-import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { NO_ERROR } from '../item-results.ts'
+import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { coordinatorErrorFields, mapGroupResults, NO_ERROR } from '../item-results.ts'
 
 /** From this version on the response includes the lag. */
 const LAG_VERSION = 1
@@ -34,10 +34,7 @@ const GROUP_ERRORS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NON_EMPTY_GROUP,
 ])
 
-interface RequestedGroup {
-  readonly groupId: string
-  readonly topics: readonly { readonly topicName: string; readonly partitions: readonly number[] }[] | null
-}
+type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
 
 interface ErrorFields {
   readonly errorCode: number
@@ -60,52 +57,39 @@ export function shareGroupHandlers(services: ClientServices): readonly KafkaHand
 }
 
 function heartbeatHandler(shares: ShareApi): KafkaHandler {
-  return kafkaHandler(ShareGroupHeartbeat, [1, 1], async (context, request) => {
+  return coordinatorHandler(ShareGroupHeartbeat, [1, 1], async (context, request) => {
     const { groupId, memberId, memberEpoch, rackId: rack, subscribedTopicNames: topics } = request
-    try {
-      const { member, heartbeatIntervalMs, sessionTimeoutMs } = await shares.heartbeat(context, {
-        groupId,
-        memberId,
-        memberEpoch,
-        rack,
-        topics,
-      })
-      if (member === null) return { memberId, memberEpoch: LEAVE_EPOCH, heartbeatIntervalMs }
-      context.setSessionTimeout(sessionTimeoutMs)
-      const { epoch, assigned } = member
-      const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
-        return { topicId, partitions: partitionsOf(partitionCount) }
-      })
-      // Omit the assignment if the member has the current epoch, unless it resends its subscription after an error.
-      const assignment = epoch === memberEpoch && topics === null ? null : { topicPartitions }
-      return { memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
-    }
+    const heartbeat = { groupId, memberId, memberEpoch, rack, topics }
+    const { member, heartbeatIntervalMs, sessionTimeoutMs } = await shares.heartbeat(context, heartbeat)
+    if (member === null) return { memberId, memberEpoch: LEAVE_EPOCH, heartbeatIntervalMs }
+    context.setSessionTimeout(sessionTimeoutMs)
+    const { epoch, assigned } = member
+    const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
+      return { topicId, partitions: partitionsOf(partitionCount) }
+    })
+    // Omit the assignment if the member has the current epoch, unless it resends its subscription after an error.
+    const assignment = epoch === memberEpoch && topics === null ? null : { topicPartitions }
+    return { memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment }
   })
 }
 
 function describeHandler({ shares, access }: ClientServices): KafkaHandler {
   return kafkaHandler(ShareGroupDescribe, [1, 1], async (context, { groupIds, includeAuthorizedOperations }) => {
     const describe = async (groupId: string) => {
-      try {
-        const { epoch, members } = await shares.describe(context, groupId)
-        return {
-          groupId,
-          groupState: members.length > 0 ? 'Stable' : 'Empty',
-          assignorName: ASSIGNOR,
-          groupEpoch: epoch,
-          assignmentEpoch: epoch,
-          members: members.map(describedMember),
-          ...(includeAuthorizedOperations
-            ? { authorizedOperations: authorizedOperations(access, context, 'group', groupId) }
-            : {}),
-        }
-      } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
+      const { epoch, members } = await shares.describe(context, groupId)
+      return {
+        groupId,
+        groupState: members.length > 0 ? 'Stable' : 'Empty',
+        assignorName: ASSIGNOR,
+        groupEpoch: epoch,
+        assignmentEpoch: epoch,
+        members: members.map(describedMember),
+        ...(includeAuthorizedOperations
+          ? { authorizedOperations: authorizedOperations(access, context, 'group', groupId) }
+          : {}),
       }
     }
-    return { groups: await Promise.all(groupIds.map(describe)) }
+    return { groups: await mapGroupResults(groupIds, describe) }
   })
 }
 
@@ -130,49 +114,46 @@ function partitionsOf(count: number): number[] {
 }
 
 function describeOffsetsHandler(shares: ShareApi): KafkaHandler {
-  return kafkaHandler(DescribeShareGroupOffsets, [0, 1], async (context, { groups }) => ({
-    groups: await Promise.all(groups.map((group) => describeOffsets(shares, context, group))),
-  }))
+  return kafkaHandler(DescribeShareGroupOffsets, [0, 1], async (context, { groups }) => {
+    const groupIds = groups.map(({ groupId }) => groupId)
+    return { groups: await mapGroupResults(groupIds, (_, index) => describeOffsets(shares, context, groups[index]!)) }
+  })
 }
 
 async function describeOffsets(shares: ShareApi, context: KafkaContext, { groupId, topics }: RequestedGroup) {
-  try {
-    const progressByTopic = await shares.offsets(context, groupId, topics?.map(({ topicName }) => topicName) ?? null)
-    const reportedTopics = topics ?? [...progressByTopic].map(([topicName]) => ({ topicName, partitions: null }))
-    return {
-      groupId,
-      topics: reportedTopics.map(({ topicName, partitions }) => {
-        const topic = progressByTopic.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
-        if (isStratalogError(topic)) {
-          const error = { errorCode: coordinatorErrorCode(topic), errorMessage: errorMessageOf(topic) }
-          const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
-          return { topicName, partitions: failed }
-        }
-        const requested = partitions ?? [...topic.partitions.keys()]
-        return {
-          topicName,
-          topicId: topic.topicId,
-          partitions: requested.map((partitionIndex) => {
-            const progress = topic.partitions[partitionIndex] ?? NO_PROGRESS
-            const lag = context.apiVersion >= LAG_VERSION ? { lag: progress.openCount } : {}
-            return { partitionIndex, startOffset: progress.startOffset, ...lag }
-          }),
-        }
-      }),
-    }
-  } catch (error) {
-    return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
+  const progressByTopic = await shares.offsets(context, groupId, topics?.map(({ topicName }) => topicName) ?? null)
+  const reportedTopics = topics ?? [...progressByTopic].map(([topicName]) => ({ topicName, partitions: null }))
+  return {
+    groupId,
+    topics: reportedTopics.map(({ topicName, partitions }) => {
+      const topic = progressByTopic.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
+      if (isStratalogError(topic)) {
+        const error = coordinatorErrorFields(topic)
+        const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
+        return { topicName, partitions: failed }
+      }
+      const requested = partitions ?? [...topic.partitions.keys()]
+      return {
+        topicName,
+        topicId: topic.topicId,
+        partitions: requested.map((partitionIndex) => {
+          const progress = topic.partitions[partitionIndex] ?? NO_PROGRESS
+          const lag = context.apiVersion >= LAG_VERSION ? { lag: progress.openCount } : {}
+          return { partitionIndex, startOffset: progress.startOffset, ...lag }
+        }),
+      }
+    }),
   }
 }
 
 function alterOffsetsHandler(shares: ShareApi): KafkaHandler {
-  return kafkaHandler(AlterShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
+  return coordinatorHandler(AlterShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
     const nonEmptyTopics = topics.filter(({ partitions }) => partitions.length > 0)
     const wanted = nonEmptyTopics.map(({ topicName, partitions }) => ({
       name: topicName,
       starts: new Map(partitions.map(({ partitionIndex, startOffset }) => [partitionIndex, startOffset])),
     }))
-    return await buildResponse(shares.alterOffsets(context, groupId, wanted), (change, index) => ({
+    return buildResponse(await shares.alterOffsets(context, groupId, wanted), (change, index) => ({
       topicName: nonEmptyTopics[index]!.topicName,
       ...topicIdFieldOf(change),
       partitions: nonEmptyTopics[index]!.partitions.map(({ partitionIndex }) => {
@@ -184,32 +165,25 @@ function alterOffsetsHandler(shares: ShareApi): KafkaHandler {
 }
 
 function deleteOffsetsHandler(shares: ShareApi): KafkaHandler {
-  return kafkaHandler(DeleteShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
+  return coordinatorHandler(DeleteShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
     const wanted = topics.map(({ topicName }) => ({ name: topicName }))
-    return await buildResponse(shares.deleteOffsets(context, groupId, wanted), (change, index) => {
+    return buildResponse(await shares.deleteOffsets(context, groupId, wanted), (change, index) => {
       return { topicName: topics[index]!.topicName, ...topicIdFieldOf(change), ...errorOf(change) }
     })
   })
 }
 
 /** Builds the response to an offset change: either one error for the whole group, or a result for each topic. */
-async function buildResponse<Result>(
-  pendingChanges: Promise<readonly OffsetChange[]>,
+function buildResponse<Result>(
+  changes: readonly OffsetChange[],
   resultOf: (change: OffsetChange, index: number) => Result,
-): Promise<ErrorFields | { readonly responses: readonly Result[] }> {
-  try {
-    const changes = await pendingChanges
-    const groupError = changes.map(errorOf).find(({ errorCode }) => GROUP_ERRORS.has(errorCode))
-    return groupError ?? { responses: changes.map(resultOf) }
-  } catch (error) {
-    return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
-  }
+): ErrorFields | { readonly responses: readonly Result[] } {
+  const groupError = changes.map(errorOf).find(({ errorCode }) => GROUP_ERRORS.has(errorCode))
+  return groupError ?? { responses: changes.map(resultOf) }
 }
 
 function errorOf(change: OffsetChange): ErrorFields {
-  return isStratalogError(change)
-    ? { errorCode: coordinatorErrorCode(change), errorMessage: errorMessageOf(change) }
-    : NO_ERROR
+  return isStratalogError(change) ? coordinatorErrorFields(change) : NO_ERROR
 }
 
 function topicIdFieldOf(change: OffsetChange): { readonly topicId?: string } {

@@ -110,12 +110,8 @@ function addPartitionsHandler({ transactionsV1 }: TransactionServices): KafkaHan
     const partitions = topics.flatMap(({ name: topic, partitions: partitionIndexes }) => {
       return partitionIndexes.map((partition) => ({ topic, partition }))
     })
-    const codes = await transactionsV1
-      .addPartitions(context, transactionIdentity, partitions)
-      .then(codesOf, (error: unknown) => {
-        const code = errorCodeOf(error, context)
-        return partitions.map(() => code)
-      })
+    const failed = (error: unknown): readonly number[] => partitions.map(() => errorCodeOf(error, context))
+    const codes = await transactionsV1.addPartitions(context, transactionIdentity, partitions).then(codesOf, failed)
     const codeIterator = codes.values()
     return {
       resultsByTopicV3AndBelow: topics.map(({ name, partitions: partitionIndexes }) => ({
@@ -263,19 +259,11 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
  * Writing a marker directly could contradict the coordinator's decision and break atomicity.
  */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
-  const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {
-    try {
-      await api.abort(context, { producerId, producerEpoch })
-      return 0
-    } catch (error) {
-      return transactionErrorCode(error)
-    }
-  }
   return kafkaHandler(WriteTxnMarkers, [1, 2], async (context, request) => {
     const markers = request.markers.map(async ({ producerId, producerEpoch, transactionResult, topics }) => {
       const errorCode = transactionResult
         ? KAFKA_ERRORS.INVALID_REQUEST
-        : await abort(context, producerId, producerEpoch)
+        : await api.abort(context, { producerId, producerEpoch }).then(() => 0, transactionErrorCode)
       return {
         producerId,
         topics: topics.map(({ name, partitionIndexes }) => ({

@@ -2,7 +2,7 @@
  * Finds the schemas of records in the registry at `schema.registry.url`, and caches them. The broker reads it with its
  * own credentials, so it applies the cluster's ACLs to the names of that registry's subjects.
  */
-import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import {
   BoundedSchemaMap,
   registryError,
@@ -124,13 +124,11 @@ export class ExternalLookup implements SchemaLookup {
 
   #fetchOnce(reader: TopicCaller, key: SchemaKey): Promise<CacheEntry> {
     const cacheKey = cacheKeyOf(reader, key)
-    const pending =
-      this.#inFlight.get(cacheKey) ??
+    return this.#inFlight.getOrInsertComputed(cacheKey, () =>
       this.#fetch(reader.topic, key)
         .then((fetched) => this.#store(cacheKey, fetched))
-        .finally(() => this.#inFlight.delete(cacheKey))
-    this.#inFlight.set(cacheKey, pending)
-    return pending
+        .finally(() => this.#inFlight.delete(cacheKey)),
+    )
   }
 
   /** Errors: SCHEMA_REGISTRY_UNAVAILABLE, CANCELLED. Other errors concern one schema, and are returned. */
@@ -157,12 +155,8 @@ export class ExternalLookup implements SchemaLookup {
     }
     const { schemaType, schema, references } = definition
     for (const subject of [subjectOf(topic, 'value'), subjectOf(topic, 'key')]) {
-      try {
-        await client.lookUp(subject, { schemaType, schema, references }, options)
-        return [subject]
-      } catch (error) {
-        if (!isStratalogError(error, 'SCHEMA_NOT_FOUND')) throw error
-      }
+      const lookup = client.lookUp(subject, { schemaType, schema, references }, options)
+      if ((await lookup.catch(fallbackOn('SCHEMA_NOT_FOUND', null))) !== null) return [subject]
     }
     return []
   }

@@ -22,8 +22,5 @@ export function keyedSource(source: SchemaSource, isStrict: boolean): KeyedSourc
 
 /** @param id must exist. Errors: INVALID_SCHEMA if a reference is missing, as after an interrupted restore. */
 export function storedSource(state: RegistryState, id: number): KeyedSource {
-  const schema = state.schema(id)!
-  const keyed = STORED_SOURCES.get(schema) ?? keyedSource(state.sourceOf(schema), false)
-  STORED_SOURCES.set(schema, keyed)
-  return keyed
+  return STORED_SOURCES.getOrInsertComputed(state.schema(id)!, (schema) => keyedSource(state.sourceOf(schema), false))
 }

@@ -9,7 +9,9 @@
 import type { IncomingMessage } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations, WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
+import { orThrow } from '../../../../runtime/result-or-error.ts'
 import type { ClientServices } from '../../../../service/client-services.ts'
+import { restating } from '../../../../service/error-options.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
@@ -79,18 +81,12 @@ function errorOf(results: readonly RecordResult[]): StratalogError | null {
   const errors = results.flatMap(({ error }) => error ?? [])
   const first = errors.find(({ retriable }) => !retriable) ?? errors[0]
   if (first === undefined) return null
-  const { code, message, hint, topic, partition, metadata } = first
+  const { code, message, hint, metadata } = first
   const writtenCount = results.length - errors.length
-  const options = {
-    cause: first,
-    hint,
-    ...(topic === null ? {} : { topic }),
-    ...(partition === null ? {} : { partition }),
-  }
-  if (writtenCount === 0) return new StratalogError(code, message, { ...options, metadata })
+  if (writtenCount === 0) return new StratalogError(code, message, restating(first))
   const text = `${errors.length} of ${results.length} records were not written: ${message}`
   return new StratalogError(code, text, {
-    ...options,
+    ...restating(first),
     hint: `Retry only the records that have an \`error\`. ${hint}`,
     metadata: { ...metadata, writtenCount: String(writtenCount) },
   })
@@ -120,7 +116,7 @@ async function writeValue(
   const records = withTraceContext([record], call.request.headers)
   const request = { topic, partition: null, acks: 'all', timeoutMs: 0, records } as const
   const [result] = await produce.appendRecords(call, request)
-  if (result!.error !== null) throw result!.error
+  orThrow(result!.error)
   return writeResultAsJson(result!)
 }
 
