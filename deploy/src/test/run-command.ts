@@ -4,6 +4,7 @@
  * Each run has its own standard streams and environment, even if runs are concurrent. To test signals, closed pipes or
  * the exit of the process, use command-process.ts instead.
  */
+import assert from 'node:assert/strict'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
 import { CommandRun } from '../cli/command-run.ts'
@@ -12,6 +13,11 @@ import { CommandRun } from '../cli/command-run.ts'
 export interface CommandResult {
   readonly status: number | null
   readonly stdout: Buffer
+  readonly stderr: string
+}
+
+export interface CommandOutput {
+  readonly stdout: string
   readonly stderr: string
 }
 
@@ -43,6 +49,17 @@ export async function runCommand(args: readonly string[], options: CommandInput 
   const streams = { stdin, stdout, stderr, env: { ...env, ...options.env } } as unknown as ProcessContext
   const status = await currentContext.run(streams, () => new CommandRun(args).start())
   return { status, stdout: stdout.bytes, stderr: String(stderr.bytes) }
+}
+
+/** Runs the command, and asserts its exit status. */
+export async function expectCommand(
+  args: readonly string[],
+  options?: CommandInput,
+  expected = 0,
+): Promise<CommandOutput> {
+  const { status, stdout, stderr } = await runCommand(args, options)
+  if (status !== expected) assert.fail(`stratalog ${args.join(' ')} exited with ${status}:\n${stdout}${stderr}`)
+  return { stdout: String(stdout), stderr }
 }
 
 class Collector extends Writable {

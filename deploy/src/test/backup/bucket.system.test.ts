@@ -7,16 +7,17 @@ import { pathToFileURL } from 'node:url'
 import { type S3TestServer, startS3TestServer } from '@stratalog/bucket/testing'
 import type { StateKind } from '@stratalog/proto'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { BackupTestCluster } from './backup-test-cluster.ts'
+import { startBackupCluster } from './backup-fixture.ts'
 import { History } from './history.ts'
 import { observe } from './observations.ts'
 import { STEPS } from './steps.ts'
 
 let server: S3TestServer
-let site: BackupTestCluster
+let site: InProcessCluster
 before(async () => {
-  ;[server, site] = await Promise.all([startS3TestServer({ pageKeysMax: 5 }), BackupTestCluster.start()])
+  ;[server, site] = await Promise.all([startS3TestServer({ pageKeysMax: 5 }), startBackupCluster()])
 })
 afterEach(() => server.clearFaults())
 after(async () => {
@@ -74,8 +75,8 @@ async function restoredValues(url: string, topic: string, copy: string): Promise
 }
 
 test('every kind of state is saved to a bucket incrementally, and restored from it', async () => {
-  await using source = await BackupTestCluster.start()
-  await using target = await BackupTestCluster.start()
+  await using source = await startBackupCluster()
+  await using target = await startBackupCluster()
   const url = server.urlOf('all/kinds')
   const history = new History(source, 1)
   for (const [index, kind] of (Object.keys(STEPS) as StateKind[]).entries()) {

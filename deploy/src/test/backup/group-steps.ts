@@ -16,6 +16,7 @@ import {
   SyncGroup,
 } from '@stratalog/kafka'
 import { eventually } from '@stratalog/test-support'
+import { connectToCoordinator } from './backup-fixture.ts'
 import { type History, PLAIN_TOPICS, SHARE_GROUPS } from './history.ts'
 
 /** Kafka's config resource type for groups. */
@@ -57,7 +58,7 @@ export async function changeClassicGroup(history: History): Promise<void> {
   const protocolType = history.pick(['consumer', 'connect'])
   const groupId = `classic-${protocolType}`
   await eventually(async () => {
-    using kafka = await history.cluster.connectKafkaCoordinator(groupId)
+    using kafka = await connectToCoordinator(history.cluster, groupId)
     const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
     const join = { groupId, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 1000, protocolType, protocols, memberId: '' }
     const { errorCode, memberId, generationId } = await kafka.call(JoinGroup, 3, join)
@@ -99,7 +100,7 @@ async function fetchAndAcknowledge(
   acknowledgeTypes: readonly number[],
 ): Promise<void> {
   const member = { groupId, memberId: 'member' }
-  using coordinator = await cluster.connectKafkaCoordinator(groupId)
+  using coordinator = await connectToCoordinator(cluster, groupId)
   const joined = await coordinator.call(ShareGroupHeartbeat, 1, {
     ...member,
     memberEpoch: 0,

@@ -4,7 +4,7 @@
  */
 import type { TopicMetadata } from '@stratalog/client'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
-import type { BackupTestCluster } from './backup-test-cluster.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 
 export const HOUR_MS = 3_600_000
 export const PLAIN_TOPICS: readonly string[] = ['orders', 'clicks']
@@ -24,13 +24,13 @@ export function groupsOf(queue: string): readonly string[] {
 }
 
 export class History {
-  readonly cluster: BackupTestCluster
+  readonly cluster: InProcessCluster
   readonly random: TestRandom
   /** Ends the transaction that is open; null while there is none. */
   endTransaction: (() => Promise<void>) | null = null
   #valueCount = 0
 
-  constructor(site: BackupTestCluster, seed: number) {
+  constructor(site: InProcessCluster, seed: number) {
     this.cluster = site
     this.random = testRandom('backup history', seed)
   }

@@ -13,11 +13,12 @@ import {
 import { DescribeConfigs, DescribeShareGroupOffsets, ListGroups } from '@stratalog/kafka'
 import { BackupService, QueuesService, type StateKind, type stratalog } from '@stratalog/proto'
 import { resumesAtLogStart } from '../../backup/parts/save-records.ts'
-import { type BackupTestCluster, type SeenRecord, textOf } from './backup-test-cluster.ts'
+import { type InProcessCluster, type SeenRecord, textOf } from '../cluster/in-process-cluster.ts'
+import { connectToCoordinator } from './backup-fixture.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, ROUTED, SHARE_GROUPS, SUBJECTS } from './history.ts'
 
-type Observation = (cluster: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
+type Observation = (cluster: InProcessCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
 
 const isQueue = (name: string): boolean => QUEUES.includes(name)
 const isDeadLetterTopic = (name: string): boolean => name.endsWith('.dead')
@@ -67,7 +68,7 @@ export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
   },
 }
 
-export async function observe(cluster: BackupTestCluster): Promise<Record<string, unknown>> {
+export async function observe(cluster: InProcessCluster): Promise<Record<string, unknown>> {
   const topics = await cluster.topics()
   const all = Object.entries(OBSERVATIONS).map(async ([kind, observation]) => [
     kind,
@@ -77,7 +78,7 @@ export async function observe(cluster: BackupTestCluster): Promise<Record<string
 }
 
 /** Returns each queue's unfinished jobs. Omits offsets and times, because a delayed job gets them when it is due. */
-export async function observeJobs(cluster: BackupTestCluster): Promise<unknown> {
+export async function observeJobs(cluster: InProcessCluster): Promise<unknown> {
   return await byTopic(await cluster.topics(), isQueue, async ({ name: queue }) => {
     const { scheduled } = await cluster.client.call(QueuesService.describeQueue, { queue })
     const { jobs } = await cluster.client.call(QueuesService.peekJobs, { queue, count: 1000 })
@@ -95,7 +96,7 @@ async function byTopic(
 }
 
 async function describeTopic(
-  cluster: BackupTestCluster,
+  cluster: InProcessCluster,
   { name, partitions, replicationFactor }: TopicMetadata,
 ): Promise<unknown> {
   const { admin } = cluster.client
@@ -120,7 +121,7 @@ function latestValues(records: readonly SeenRecord[]): SeenRecord[] {
   return [...latest.values()].filter(({ value }) => value !== null).sort((a, b) => a.offset - b.offset)
 }
 
-async function describeGroups(cluster: BackupTestCluster): Promise<unknown> {
+async function describeGroups(cluster: InProcessCluster): Promise<unknown> {
   const { admin } = cluster.client
   const { groups, errors } = await admin.listGroups()
   assert.deepEqual(errors, [])
@@ -137,7 +138,7 @@ async function describeGroups(cluster: BackupTestCluster): Promise<unknown> {
 
 /** Formats a committed offset. Every offset from which a consumer would resume at the log start is shown as `start`. */
 async function describeOffset(
-  { client }: BackupTestCluster,
+  { client }: InProcessCluster,
   { topic, topicId, partition, offset, metadata }: CommittedOffset,
 ): Promise<string> {
   const [bounds] = await client.admin.listOffsets([{ topic, partition, position: 'latest' }])
@@ -148,7 +149,7 @@ async function describeOffset(
   return `${topic}-${partition}@${isAtStart ? 'start' : offset} ${metadata}`
 }
 
-async function listKafkaGroups(cluster: BackupTestCluster): Promise<unknown> {
+async function listKafkaGroups(cluster: InProcessCluster): Promise<unknown> {
   const lists = cluster.brokers.map(async (_, index) => {
     using kafka = await cluster.connectKafka(index + 1)
     const { errorCode, groups } = await kafka.call(ListGroups, 5, {})
@@ -160,9 +161,9 @@ async function listKafkaGroups(cluster: BackupTestCluster): Promise<unknown> {
   return (await Promise.all(lists)).flat().sort()
 }
 
-async function describeShareGroups(cluster: BackupTestCluster, topics: readonly TopicMetadata[]): Promise<unknown> {
+async function describeShareGroups(cluster: InProcessCluster, topics: readonly TopicMetadata[]): Promise<unknown> {
   const described = SHARE_GROUPS.map(async (groupId) => {
-    using kafka = await cluster.connectKafkaCoordinator(groupId)
+    using kafka = await connectToCoordinator(cluster, groupId)
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configurationKeys: null }]
     const [result] = (await kafka.call(DescribeConfigs, 4, { resources })).results
     assert.equal(result!.errorCode, 0)
@@ -184,7 +185,7 @@ async function describeShareGroups(cluster: BackupTestCluster, topics: readonly 
   return await Promise.all(described)
 }
 
-async function describeQueue({ client }: BackupTestCluster, queue: string, group: string): Promise<unknown> {
+async function describeQueue({ client }: InProcessCluster, queue: string, group: string): Promise<unknown> {
   const { ready, taken, delayed, scheduled, dead } = await client.call(QueuesService.describeQueue, { queue, group })
   const { jobs } = await client.call(QueuesService.peekJobs, { queue, group, count: 1000 })
   const unfinishedJobs = jobs.map(({ delivery, putAtMs, ...job }) => {
@@ -197,7 +198,7 @@ async function describeQueue({ client }: BackupTestCluster, queue: string, group
  * Like any group that has not started, the own group shows every job that is not deleted yet. Only those without a
  * binding are independent of timing. {@link describeGroups} shows that a restore has not started it.
  */
-async function describeRoutedQueue(cluster: BackupTestCluster): Promise<unknown> {
+async function describeRoutedQueue(cluster: InProcessCluster): Promise<unknown> {
   const { queue, group, key } = ROUTED
   const { jobs } = await cluster.client.call(QueuesService.peekJobs, { queue, count: 1000 })
   const unrouted = jobs.filter((job) => Buffer.from(job.key!).toString() !== key)
@@ -208,7 +209,7 @@ async function describeRoutedQueue(cluster: BackupTestCluster): Promise<unknown>
   }
 }
 
-async function queueControls({ client }: BackupTestCluster, queue: string, group: string): Promise<unknown> {
+async function queueControls({ client }: InProcessCluster, queue: string, group: string): Promise<unknown> {
   const { paused, rateLimit, bindings, formerBindings } = (
     await client.call(QueuesService.describeQueue, { queue, group })
   ).controls!
@@ -224,7 +225,7 @@ async function queueControls({ client }: BackupTestCluster, queue: string, group
 }
 
 /** Lists delayed jobs with their due times, which only this call reveals. {@link observeJobs} checks their delivery. */
-async function delayedJobs({ client }: BackupTestCluster, queue: string, isSchedule: boolean): Promise<unknown> {
+async function delayedJobs({ client }: InProcessCluster, queue: string, isSchedule: boolean): Promise<unknown> {
   const { jobs } = await client.call(BackupService.exportDelayedJobs, { queue })
   const wanted = jobs.filter(({ everyMs, cron }) => Boolean(everyMs || cron) === isSchedule)
   return wanted.map((job) => ({ ...job, ...contentOf(job) }))
@@ -238,7 +239,7 @@ function contentOf({ key, value, headers }: Pick<stratalog.v1.Job.$Properties, '
   }
 }
 
-async function describeSchemas({ client: { schemas } }: BackupTestCluster): Promise<unknown> {
+async function describeSchemas({ client: { schemas } }: InProcessCluster): Promise<unknown> {
   const settings = [null, ...SUBJECTS].map(async (subject) => [
     await schemas.compatibility(subject, { defaultToGlobal: true }),
     await schemas.mode(subject, { defaultToGlobal: true }),
@@ -252,7 +253,7 @@ async function describeSchemas({ client: { schemas } }: BackupTestCluster): Prom
 }
 
 /** Lists the users, and which passwords authenticate them. */
-async function describeUsers({ client, bootstrap }: BackupTestCluster): Promise<unknown> {
+async function describeUsers({ client, bootstrap }: InProcessCluster): Promise<unknown> {
   const described = (await client.admin.security.listUsers()).map(async (user) => {
     const outcomes = PASSWORDS.map(async (password) => {
       await using userClient = createClient({ bootstrap, auth: { user: user.name, password }, logger: SILENT_LOGGER })

@@ -7,14 +7,15 @@ import { createQueue } from '@stratalog/consumer'
 import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/kafka'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
+import { type InProcessCluster, textOf } from '../cluster/in-process-cluster.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { BackupTestCluster, textOf } from './backup-test-cluster.ts'
+import { connectToCoordinator, runIncomplete, startBackupCluster, waitUntilNoJobIsDue } from './backup-fixture.ts'
 import { HOUR_MS } from './history.ts'
 
-let source: BackupTestCluster
-let target: BackupTestCluster
+let source: InProcessCluster
+let target: InProcessCluster
 before(async () => {
-  ;[source, target] = await Promise.all([BackupTestCluster.start(), BackupTestCluster.start()])
+  ;[source, target] = await Promise.all([startBackupCluster(), startBackupCluster()])
 })
 after(async () => {
   await source[Symbol.asyncDispose]()
@@ -26,7 +27,7 @@ async function delay(queue: string, jobs: stratalog.v1.DelayedJob.$Properties[])
   await source.client.call(QueuesService.delayJobs, { queue, jobs })
 }
 
-async function waiting({ client }: BackupTestCluster, queue: string): Promise<(string | null)[]> {
+async function waiting({ client }: InProcessCluster, queue: string): Promise<(string | null)[]> {
   return (await client.call(QueuesService.peekJobs, { queue, count: 1000 })).jobs.map(({ value }) => textOf(value))
 }
 
@@ -38,8 +39,8 @@ test('a renamed queue keeps its progress, its delayed jobs and its dead letters'
   await (await mail.take()).done()
   await (await mail.take()).fail('no such address')
   await eventually(async () => assert.deepEqual(await waiting(source, 'mail'), ['3']))
-  await source.run('backup', directory.path)
-  await target.run('restore', directory.path, '--topic', 'mail', '--topic', 'mail.dead', '--rename', 'mail=post')
+  await source.run(['backup', directory.path])
+  await target.run(['restore', directory.path, '--topic', 'mail', '--topic', 'mail.dead', '--rename', 'mail=post'])
   assert.deepEqual(await waiting(target, 'post'), ['3'])
   assert.deepEqual(await waiting(target, 'post.dead'), ['2'])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'post' })).scheduled, 1)
@@ -55,13 +56,13 @@ test('the start offset of a share group that has had no member is restored', asy
   const { offset } = await source.producer.send({ topic: 'started', value: 'first' })
   const topics = [{ topicName: 'started', partitions: [{ partitionIndex: 0, startOffset: offset }] }]
   await eventually(async () => {
-    using kafka = await source.connectKafkaCoordinator('starters')
+    using kafka = await connectToCoordinator(source, 'starters')
     assert.equal((await kafka.call(AlterShareGroupOffsets, 0, { groupId: 'starters', topics })).errorCode, 0)
   })
-  await source.run('backup', directory.path)
-  await using later = await BackupTestCluster.start()
-  await later.run('restore', directory.path)
-  using kafka = await later.connectKafkaCoordinator('starters')
+  await source.run(['backup', directory.path])
+  await using later = await startBackupCluster()
+  await later.run(['restore', directory.path])
+  using kafka = await connectToCoordinator(later, 'starters')
   const { groups } = await kafka.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId: 'starters', topics: null }] })
   const { startOffset, lag } = groups[0]!.topics[0]!.partitions[0]!
   assert.deepEqual([startOffset, lag], [offset, 1])
@@ -77,9 +78,9 @@ test('a topic that became a queue keeps its unfinished jobs beyond its retention
   await using adopted = createQueue<number>(source.client, 'adopted')
   await adopted.putMany([1, 2])
   await (await adopted.take()).done()
-  await source.run('backup', directory.path, '--topic', 'adopted')
-  await using later = await BackupTestCluster.start()
-  await later.run('restore', directory.path)
+  await source.run(['backup', directory.path, '--topic', 'adopted'])
+  await using later = await startBackupCluster()
+  await later.run(['restore', directory.path])
   await later.client.admin.createTopic({
     name: 'witness',
     partitionCount: 1,
@@ -96,10 +97,10 @@ test('the backed-up schedule replaces one left behind by the deleted queue', asy
   const schedule = (text: string): Promise<void> =>
     delay('cron', [{ id: 'c', cron: '17 3 29 2 *', value: Buffer.from(text) }])
   await schedule('good')
-  await source.run('backup', directory.path, '--topic', 'cron')
+  await source.run(['backup', directory.path, '--topic', 'cron'])
   await schedule('bad')
   await source.client.admin.deleteTopic('cron')
-  await source.run('restore', directory.path)
+  await source.run(['restore', directory.path])
   const { jobs } = await source.client.call(BackupService.exportDelayedJobs, { queue: 'cron' })
   assert.deepEqual(
     jobs.map(({ value }) => textOf(value)),
@@ -114,8 +115,8 @@ test('a queue that is restored without its groups shows the jobs from its log st
     ['a', 'b', 'c'].map((text) => ({ value: Buffer.from(text) })),
   )
   await source.client.admin.deleteRecords({ topic: 'trimmed', partition: 0, beforeOffset: 2 })
-  await source.run('backup', directory.path, '--topic', 'trimmed')
-  await target.run('restore', directory.path, '--no-groups')
+  await source.run(['backup', directory.path, '--topic', 'trimmed'])
+  await target.run(['restore', directory.path, '--no-groups'])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'trimmed' })).ready, 1)
   assert.equal((await waiting(target, 'trimmed')).length, 1)
 })
@@ -129,9 +130,9 @@ test('many delayed jobs, and large ones, take several pages', async () => {
       Array.from({ length: 900 }, () => job(Buffer.from('x'))),
     )
   for (let count = 0; count < 2; count++) await delay('many', [job(Buffer.alloc(3_000_000, count))])
-  const { stdout } = await source.run('backup', directory.path, '--topic', 'many', '--output', 'json')
-  assert.equal(JSON.parse(String(stdout)).total.delayedJobCount, 2702)
-  await target.run('restore', directory.path)
+  const { stdout } = await source.run(['backup', directory.path, '--topic', 'many', '--output', 'json'])
+  assert.equal(JSON.parse(stdout).total.delayedJobCount, 2702)
+  await target.run(['restore', directory.path])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'many' })).scheduled, 2702)
 })
 
@@ -142,12 +143,12 @@ test('a repeated restore neither fails on jobs that have become due nor enqueues
     { value: values[0]!, delayMs: HOUR_MS },
     { id: 'c', value: values[1]!, delayMs: 9 * HOUR_MS },
   ])
-  await source.run('backup', directory.path, '--topic', 'late')
+  await source.run(['backup', directory.path, '--topic', 'late'])
   target.passTime(2 * HOUR_MS)
-  await target.run('restore', directory.path)
-  await target.waitUntilNoJobIsDue('late')
+  await target.run(['restore', directory.path])
+  await waitUntilNoJobIsDue(target, 'late')
   await target.client.call(QueuesService.cancelJob, { queue: 'late', id: 'c' })
-  await target.run('restore', directory.path)
+  await target.run(['restore', directory.path])
   assert.deepEqual(await waiting(target, 'late'), ['due'])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'late' })).scheduled, 0)
 })
@@ -157,7 +158,7 @@ test('a backup with the same delayed jobs as an earlier restore adds its records
   await delay('grown', [{ value: Buffer.from('reminder'), delayMs: 1000 * HOUR_MS }])
   const backUpAndRestore = async (value: string): Promise<CommandResult> => {
     await source.producer.send({ topic: 'grown', partition: 0, value })
-    await source.run('backup', directory.path, '--topic', 'grown')
+    await source.run(['backup', directory.path, '--topic', 'grown'])
     return await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
   }
   for (const value of ['first', 'second']) assert.equal((await backUpAndRestore(value)).status, 0)
@@ -174,7 +175,7 @@ test('--exclude omits a queue with its dead letters and its group, which can be 
   await (await omitted.take()).fail('invalid')
   await eventually(async () => assert.deepEqual(await waiting(source, 'omitted.dead'), ['1']))
   await source.client.admin.createTopic({ name: 'included' })
-  await source.run('backup', directory.path, '--topic', 'omitted', '--topic', 'included')
+  await source.run(['backup', directory.path, '--topic', 'omitted', '--topic', 'included'])
   const restore = (...args: string[]): Promise<CommandResult> =>
     runCommand(['restore', directory.path, ...args], { bootstrap: target.bootstrap })
   assert.match((await restore('--exclude', 'omited')).stderr, /the backup has no topic omited/)
@@ -186,7 +187,7 @@ test('--exclude omits a queue with its dead letters and its group, which can be 
   const withoutLetters = await restore('--topic', 'omitted', '--exclude', 'omitted.dead', '--dry-run')
   assert.match(String(withoutLetters.stdout), /^omitted /m)
   assert.doesNotMatch(String(withoutLetters.stdout), /omitted\.dead/)
-  await target.run('restore', directory.path, '--topic', 'omitted')
+  await target.run(['restore', directory.path, '--topic', 'omitted'])
   assert.deepEqual(await waiting(target, 'omitted'), ['2'])
   assert.deepEqual(await waiting(target, 'omitted.dead'), ['1'])
 })
@@ -194,13 +195,12 @@ test('--exclude omits a queue with its dead letters and its group, which can be 
 test('a corrupt file of delayed jobs fails verify and restore, and none of its jobs is written', async () => {
   using directory = new TemporaryDirectory()
   await delay('corrupt', [{ value: Buffer.from('job'), delayMs: HOUR_MS }])
-  await source.run('backup', directory.path, '--topic', 'corrupt')
+  await source.run(['backup', directory.path, '--topic', 'corrupt'])
   const names = readdirSync(directory.path, { recursive: true, encoding: 'utf8' })
   const file = directory.join(names.find((name) => name.endsWith('.jsonl'))!)
   writeFileSync(file, readFileSync(file, 'utf8').replace('"everyMs":0', '"everyMs":9'))
   for (const args of [['backup', 'verify'], ['restore']]) {
-    const { status, stderr } = await runCommand([...args, directory.path], { bootstrap: target.bootstrap })
-    assert.equal(status, 6)
+    const { stderr } = await target.run([...args, directory.path], { status: 6 })
     assert.match(stderr, /BACKUP_DAMAGED.*delayed-jobs/)
   }
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'corrupt' })).scheduled, 0)
@@ -226,12 +226,12 @@ test('no job is lost from a backup that is taken while workers finish, fail and 
     },
   })
   await eventually(async () => assert.ok(handledCount > 10))
-  await source.run('backup', directory.path, '--topic', 'busy', '--topic', 'busy.dead', '--topic', 'results')
+  await source.run(['backup', directory.path, '--topic', 'busy', '--topic', 'busy.dead', '--topic', 'results'])
   stop.abort()
   await working
-  await target.run('restore', directory.path)
+  await target.run(['restore', directory.path])
   await eventually(async () => {
-    await Promise.all(['busy', 'busy.dead'].map((queue) => target.waitUntilNoJobIsDue(queue)))
+    await Promise.all(['busy', 'busy.dead'].map((queue) => waitUntilNoJobIsDue(target, queue)))
     const results = (await target.records('results')).map(({ value }) => value)
     const found = new Set([...results, ...(await waiting(target, 'busy')), ...(await waiting(target, 'busy.dead'))])
     assert.deepEqual(
@@ -245,7 +245,7 @@ test('a user gets the groups it may describe, across pages, and a warning for se
   using directory = new TemporaryDirectory()
   const password = 'a long enough password'
   writeFileSync(directory.join('password'), password)
-  await using site = await BackupTestCluster.start(1, {
+  await using site = await startBackupCluster(1, {
     'super.users': 'User:ANONYMOUS',
     auth: 'optional',
     authorization: 'on',
@@ -276,8 +276,8 @@ test('a user gets the groups it may describe, across pages, and a warning for se
     assert.doesNotMatch(JSON.stringify(await ann.call(BackupService.exportGroups, { cursor: { partition } })), /hidden/)
   }
   const login = ['--login', 'ann', '--password-file', directory.join('password')]
-  const { stdout, stderr } = await site.runIncomplete('backup', directory.join('ann'), '--no-access', ...login)
-  assert.match(String(stdout), / 2 groups/)
+  const { stdout, stderr } = await runIncomplete(site, ['backup', directory.join('ann'), '--no-access', ...login])
+  assert.match(stdout, / 2 groups/)
   for (const omitted of [
     /groups were not saved: z-visible/,
     /settings of wide were not saved/,
@@ -286,16 +286,16 @@ test('a user gets the groups it may describe, across pages, and a warning for se
     assert.match(stderr, omitted)
   }
   await admin.createTopic({ name: 'unseen', partitionCount: 1 })
-  assert.match(String((await site.run('backup', directory.join('all'))).stdout), /2 topics.* 122 groups/)
+  assert.match((await site.run(['backup', directory.join('all')])).stdout, /2 topics.* 122 groups/)
   // What a user may no longer see has not been deleted.
-  const pruning = await site.runIncomplete('backup', directory.join('all'), '--no-access', '--prune', ...login)
+  const pruning = await runIncomplete(site, ['backup', directory.join('all'), '--no-access', '--prune', ...login])
   assert.match(pruning.stderr, /NOT_AUTHORIZED: unseen was not updated/)
-  assert.match(String(pruning.stdout), /2 topics.* 122 groups/)
+  assert.match(pruning.stdout, /2 topics.* 122 groups/)
   await admin.security.createAcls([
     { resourceType: 'cluster', name: 'kafka-cluster', principal: 'User:ann', operation: 'all' },
   ])
   assert.match(
-    (await site.runIncomplete('backup', directory.join('whole'), ...login)).stderr,
+    (await runIncomplete(site, ['backup', directory.join('whole'), ...login])).stderr,
     /some topics may be missing/,
   )
 })

@@ -10,7 +10,8 @@ import { QueuesService, type StateKind } from '@stratalog/proto'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { BackupWriter } from '../../backup/backup-writer.ts'
 import { takeBackup } from '../../backup/take-backup.ts'
-import { BackupTestCluster } from './backup-test-cluster.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
+import { startBackupCluster, waitUntilNoJobIsDue } from './backup-fixture.ts'
 import { COMPACTED_TOPIC, History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
 import { issueSchemaId } from './schema-steps.ts'
@@ -26,7 +27,7 @@ export async function runRandomHistory(seed: number): Promise<void> {
   const brokerCount = seed % REPLICATED_EVERY === 0 ? 3 : 1
   using directory = new TemporaryDirectory()
   const path = directory.join('backup')
-  await using source = await BackupTestCluster.start(brokerCount, {
+  await using source = await startBackupCluster(brokerCount, {
     'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
   })
   const history = new History(source, seed)
@@ -38,14 +39,14 @@ export async function runRandomHistory(seed: number): Promise<void> {
   }
   await endTransaction(history)
   // A step may delete records that no run has saved.
-  const { stderr } = await source.run('backup', path, '--allow-incomplete')
+  const { stderr } = await source.run(['backup', path, '--allow-incomplete'])
   assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
   const acceptance = stderr.includes('RECORDS_MISSED') ? ['--allow-incomplete'] : []
-  await source.run('backup', 'verify', path, ...acceptance)
+  await source.run(['backup', 'verify', path, ...acceptance])
 
-  await using target = await BackupTestCluster.start(brokerCount)
-  await target.run('restore', path, ...acceptance)
-  if (history.chance(0.3)) await target.run('restore', path, ...acceptance)
+  await using target = await startBackupCluster(brokerCount)
+  await target.run(['restore', path, ...acceptance])
+  if (history.chance(0.3)) await target.run(['restore', path, ...acceptance])
   // Before the restarts, which skip ids.
   assert.equal(await issueSchemaId(target), await issueSchemaId(source))
   if (history.chance(0.3)) await target.restart()
@@ -64,7 +65,7 @@ export async function runTieredHistory(seed: number): Promise<void> {
     'topic.defaults.remote.storage.enable': 'true',
     'topic.defaults.local.retention.ms': 0,
   })
-  await using source = await BackupTestCluster.start(1, {
+  await using source = await startBackupCluster(1, {
     ...settingsOf('source'),
     'topic.defaults.retention.ms': 1000 * HOUR_MS,
   })
@@ -75,10 +76,10 @@ export async function runTieredHistory(seed: number): Promise<void> {
   }
   await endTransaction(history)
   await source.client.admin.alterTopicConfig(COMPACTED_TOPIC, { set: { 'remote.storage.enable': 'true' } })
-  await source.run('bucket', 'sync')
+  await source.run(['bucket', 'sync'])
 
-  await using target = await BackupTestCluster.start(1, settingsOf(seed % 2 === 0 ? 'source' : 'target'))
-  const { stderr } = await target.run('restore', directory.join('source'))
+  await using target = await startBackupCluster(1, settingsOf(seed % 2 === 0 ? 'source' : 'target'))
+  const { stderr } = await target.run(['restore', directory.join('source')])
   assert.doesNotMatch(stderr.replaceAll(/warning: (SETTING_PINNED|TOPICS_LEFT_OUT)/g, ''), /warning/)
   const leftOut = /TOPICS_LEFT_OUT: .*: (.*)/.exec(stderr)?.[1]?.split(', ') ?? []
   for (const { name } of await source.topics()) assert.ok(!leftOut.includes(name), `${name} was not deleted`)
@@ -105,7 +106,7 @@ async function backUp(history: History, path: string): Promise<void> {
     ...(history.chance(0.2) ? ['--prune'] : []),
     ...(history.chance(0.15) && topics.length > 0 ? ['--topic', history.pick(topics).name] : []),
   ]
-  await history.cluster.run('backup', path, '--allow-incomplete', ...options)
+  await history.cluster.run(['backup', path, '--allow-incomplete', ...options])
   await endTransaction(history)
 }
 
@@ -139,9 +140,9 @@ async function runKilledBackup({ cluster }: History, path: string, point: number
  * some requests, and due jobs take a moment to be enqueued.
  */
 export async function assertEqual(
-  source: BackupTestCluster,
-  target: BackupTestCluster,
-  observation: (cluster: BackupTestCluster) => Promise<unknown>,
+  source: InProcessCluster,
+  target: InProcessCluster,
+  observation: (cluster: InProcessCluster) => Promise<unknown>,
 ): Promise<void> {
   await eventually(async () => {
     const [expected, actual] = await Promise.all([observation(source), observation(target)])
@@ -150,17 +151,17 @@ export async function assertEqual(
 }
 
 /** Asserts that both clusters deduplicate the same job ids, and enqueue the same jobs as time passes. */
-export async function assertSameBehaviorOverTime(source: BackupTestCluster, target: BackupTestCluster): Promise<void> {
+export async function assertSameBehaviorOverTime(source: InProcessCluster, target: InProcessCluster): Promise<void> {
   const clusters = [source, target]
   const queues = (await source.topics()).map(({ name }) => name).filter((name) => QUEUES.includes(name))
   const jobs = JOB_IDS.slice(0, 2).map((id) => ({ id, unlessPut: true, value: Buffer.from('again') }))
-  const putAgain = ({ client }: BackupTestCluster): Promise<unknown> =>
+  const putAgain = ({ client }: InProcessCluster): Promise<unknown> =>
     Promise.all(queues.map((queue) => eventually(() => client.call(QueuesService.delayJobs, { queue, jobs }))))
   await Promise.all(clusters.map(putAgain))
   await assertEqual(source, target, observeJobs)
   for (const passedMs of [12 * HOUR_MS, 36 * HOUR_MS]) {
     for (const cluster of clusters) cluster.passTime(passedMs - cluster.clockAdvanceMs)
-    await Promise.all(clusters.flatMap((cluster) => queues.map((queue) => cluster.waitUntilNoJobIsDue(queue))))
+    await Promise.all(clusters.flatMap((cluster) => queues.map((queue) => waitUntilNoJobIsDue(cluster, queue))))
     await assertEqual(source, target, observeJobs)
   }
 }

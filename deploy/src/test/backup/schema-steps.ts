@@ -2,7 +2,7 @@
 import { isStratalogError } from '@stratalog/client'
 import type { SchemaReference } from '@stratalog/registry'
 import type { NewSchema } from '@stratalog/registry/client'
-import type { BackupTestCluster } from './backup-test-cluster.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { type History, SUBJECTS } from './history.ts'
 
 /** All these schemas are compatible with each other. @param doc distinguishes them. */
@@ -13,7 +13,7 @@ export function avroSchema(doc: string, references: readonly SchemaReference[] =
 }
 
 /** Registers a type, and returns a reference to it. */
-export async function registerAddress({ client }: Pick<BackupTestCluster, 'client'>): Promise<SchemaReference> {
+export async function registerAddress({ client }: Pick<InProcessCluster, 'client'>): Promise<SchemaReference> {
   await client.schemas.register('address', { schema: '{"type":"record","name":"Address","fields":[]}' })
   return { name: 'Address', subject: 'address', version: 1 }
 }
@@ -26,7 +26,7 @@ export function valueWithSchema(id: number): Buffer {
 }
 
 /** Returns the id that the registry gives to a new schema. */
-export function issueSchemaId({ client }: Pick<BackupTestCluster, 'client'>): Promise<number> {
+export function issueSchemaId({ client }: Pick<InProcessCluster, 'client'>): Promise<number> {
   return client.schemas.register('new', avroSchema('new'))
 }
 

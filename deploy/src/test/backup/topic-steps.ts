@@ -5,7 +5,7 @@ import { formatAddress } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { ProduceService, TransactionsService } from '@stratalog/proto'
 import { eventually } from '@stratalog/test-support'
-import type { BackupTestCluster } from './backup-test-cluster.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { COMPACTED_TOPIC, type History, HOUR_MS, PLAIN_TOPICS } from './history.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
@@ -117,7 +117,7 @@ export async function openTransaction(history: History, topic: string): Promise<
 }
 
 /** Sends an encoded batch to partition 0, and returns the batch's base offset. */
-async function produceBatch({ client }: BackupTestCluster, topic: string, recordBatch: Buffer): Promise<number> {
+async function produceBatch({ client }: InProcessCluster, topic: string, recordBatch: Buffer): Promise<number> {
   await client.metadata.refresh([topic], {})
   using wire = new WireClient(formatAddress(await client.metadata.leader(topic, 0, {})))
   const stream = wire.stream(ProduceService.produceStream)

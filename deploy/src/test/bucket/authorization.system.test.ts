@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { basicAuthHeader, requestHttp } from '@stratalog/broker/testing'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
-import { TieredCluster } from '../tiering/tiered-cluster.ts'
+import { createTiered, startTiered, waitUntilOffloaded, writeKeys } from '../tiering/tiering-fixture.ts'
 
 test('a user sees only the topics that they may describe, and a sync ends when its permission is revoked', async () => {
   using directory = new TemporaryDirectory()
@@ -16,10 +16,10 @@ test('a user sees only the topics that they may describe, and a sync ends when i
     'super.users': 'User:admin;User:ANONYMOUS',
     'super.password.file': directory.join('password'),
   }
-  await using cluster = await TieredCluster.start({ settingsOf: () => settings })
+  await using cluster = await startTiered({ settingsOf: () => settings })
   const { security } = cluster.client.admin
   for (const name of ['mine', 'secret'])
-    await cluster.createTopic(name, { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' })
+    await createTiered(cluster, name, { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' })
   await security.setPassword('alice', 'password')
   await using client = createClient({
     bootstrap: cluster.bootstrap,
@@ -48,9 +48,9 @@ test('a user sees only the topics that they may describe, and a sync ends when i
   await security.createAcls([
     { principal: 'User:alice', resourceType: 'cluster', name: 'kafka-cluster', operation: 'describe' },
   ])
-  await cluster.write('secret', 10)
+  await writeKeys(cluster, 'secret', 10)
   await cluster.client.admin.alterTopicConfig('secret', { set: { 'local.retention.ms': '0' } })
-  await cluster.waitUntilOffloaded('secret')
+  await waitUntilOffloaded(cluster, 'secret')
   cluster.faults.afterGet = (_, body) => Buffer.alloc(body.length)
   const reading = requestHttp(cluster.bootstrap, '/v1/topics/secret/partitions/0/records/0')
   await until(async () =>
@@ -67,7 +67,7 @@ test('a user sees only the topics that they may describe, and a sync ends when i
     (await bucket.sync()).map(({ topic }) => topic),
     ['mine'],
   )
-  await cluster.write('mine', 1)
+  await writeKeys(cluster, 'mine', 1)
   cluster.faults.hold(() => true)
   cluster.faults.requests.length = 0
   const overGrpc = assert.rejects(bucket.sync(), { code: 'TOPIC_AUTHORIZATION_FAILED' })

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { startS3TestServer } from '@stratalog/bucket/testing'
-import { TieredCluster } from '../tiering/tiered-cluster.ts'
+import { createTiered, startTiered, writeKeys } from '../tiering/tiering-fixture.ts'
 
 test('tiered storage, a backup and a table are each written with their own key', async (t) => {
   const s3 = await startS3TestServer()
   t.after(() => s3.close())
   Object.assign(process.env, s3.env)
   const urlOf = (name: string): string => `${s3.urlOf(name)}&addressing=path&encryption=sse-kms&kms.key.id=${name}`
-  await using cluster = await TieredCluster.start({
+  await using cluster = await startTiered({
     settingsOf: () => ({
       'remote.storage.url': s3.urlOf('history'),
       'remote.storage.encryption': 'sse-kms',
@@ -18,8 +18,8 @@ test('tiered storage, a backup and a table are each written with their own key',
       'remote.storage.kms.bucket.key': 'true',
     }),
   })
-  await cluster.createTopic('orders', { 'table.location': urlOf('table') })
-  await cluster.write('orders', 10)
+  await createTiered(cluster, 'orders', { 'table.location': urlOf('table') })
+  await writeKeys(cluster, 'orders', 10)
   await cluster.run(['bucket', 'sync'])
   await cluster.run(['backup', urlOf('backup')])
   await cluster.run(['table', 'run', '--once', '--parallel', '1'])

@@ -8,7 +8,14 @@ import { openTransaction, requestHttp, startTestBroker, WireClient } from '@stra
 import { StratalogError } from '@stratalog/proto'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TieredCluster } from '../tiering/tiered-cluster.ts'
+import {
+  bucketKeys,
+  createTiered,
+  startTiered,
+  type TieredCluster,
+  waitUntilOffloaded,
+  writeKeys,
+} from '../tiering/tiering-fixture.ts'
 
 /** A topic that uploads only on request. */
 const MANUAL = { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' }
@@ -30,30 +37,30 @@ async function metricsOf({ bootstrap }: { readonly bootstrap: string }): Promise
 }
 
 function objectBytes(cluster: TieredCluster): number {
-  const objects = cluster.keys().filter((key) => key.endsWith('.log'))
+  const objects = bucketKeys(cluster).filter((key) => key.endsWith('.log'))
   return objects.reduce((sum, key) => sum + statSync(join(cluster.bucketPath, key)).size, 0)
 }
 
 suite('bucket operations', { concurrency: true }, () => {
   test('status shows pending records, sync uploads them, and every view reports the bucket', async () => {
-    await using cluster = await TieredCluster.start()
+    await using cluster = await startTiered()
     const { admin } = cluster.client
-    await cluster.createTopic('t', MANUAL)
+    await createTiered(cluster, 't', MANUAL)
     await admin.createTopic({ name: 'plain' })
-    await cluster.write('t', 100)
+    await writeKeys(cluster, 't', 100)
     const pending = await eventually(async () => {
       const { status } = (await admin.bucket.describe()).partitions[0]!
       assert.ok(status !== null && status.pendingBytes > 100_000 && status.pendingAgeMs > 0)
       return status
     })
-    assert.deepEqual([pending.remoteEndOffset, pending.remoteBytes, cluster.keys()], [null, 0, []])
+    assert.deepEqual([pending.remoteEndOffset, pending.remoteBytes, bucketKeys(cluster)], [null, 0, []])
 
     // The deletion takes offset 100.
     await admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 7 })
     assert.match((await run(cluster, 'bucket sync')).stdout, /^TOPIC.*\nt +0 +101 +synced\n$/)
     const remoteBytes = objectBytes(cluster)
     await admin.alterTopicConfig('t', { set: { 'local.retention.ms': '0' } })
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     const { partitions, brokers } = JSON.parse((await run(cluster, 'bucket status --json')).stdout)
     const tiers = { localStartOffset: 101, remoteEndOffset: 101, remoteBytes }
     const status = { ...tiers, logStartOffset: 7, objectCount: 1, pendingBytes: 0, pendingAgeMs: 0 }
@@ -98,33 +105,33 @@ suite('bucket operations', { concurrency: true }, () => {
   })
 
   test('sync uploads the partitions that it can, and names all that fail', async () => {
-    await using cluster = await TieredCluster.start()
-    for (const topic of ['a', 'b', 'c', 'd']) await cluster.createTopic(topic)
+    await using cluster = await startTiered()
+    for (const topic of ['a', 'b', 'c', 'd']) await createTiered(cluster, topic)
     const topics = await cluster.client.admin.describeTopics(['a', 'b', 'd'])
     cluster.faults.before = ({ key }) => {
       const isFailing = topics.some(({ topicId }) => key.includes(topicId.toString('hex')))
       if (isFailing) throw new StratalogError('BUCKET_UNAVAILABLE', 'the store is down')
     }
-    for (const topic of ['a', 'b', 'c', 'd']) await cluster.write(topic, 10)
+    for (const topic of ['a', 'b', 'c', 'd']) await writeKeys(cluster, topic, 10)
     const failed = await run(cluster, 'bucket sync')
     assert.match(failed.stderr, /a-0 cannot be uploaded: .*; b-0 and d-0 also failed/)
     assert.match((await run(cluster, 'bucket status c')).stdout, /\nc +0 +1 +0 +\d+ +10 /)
   })
 
   test('the record count of a topic omits the offsets that elections have taken', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
-    await cluster.write('t', 10)
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
+    await writeKeys(cluster, 't', 10)
     await cluster.restart()
-    assert.equal((await cluster.write('t', 10)).at(-1), '20 k9')
+    assert.equal((await writeKeys(cluster, 't', 10)).at(-1), '20 k9')
     assert.match((await run(cluster, 'topic list')).stdout, /\nt +1 +1 +20 /)
   })
 
   test("a stalled upload becomes overdue; sync times out, fails with the store's error, and then recovers", async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
     const release = cluster.faults.hold(({ kind }) => kind === 'put')
-    await cluster.write('t', 10)
+    await writeKeys(cluster, 't', 10)
     const stalled = await run(cluster, 'bucket sync t --timeout 300')
     assert.equal(stalled.status, 5)
     const timedOut = await requestHttp(cluster.bootstrap, '/v1/bucket/sync?timeoutMs=100', { method: 'POST' })
@@ -159,9 +166,9 @@ suite('bucket operations', { concurrency: true }, () => {
   })
 
   test('sync continues with the next leader, and status and check report the broker that is down', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 3 })
-    await cluster.createTopic('t', MANUAL)
-    await cluster.write('t', 10)
+    await using cluster = await startTiered({ brokerCount: 3 })
+    await createTiered(cluster, 't', MANUAL)
+    await writeKeys(cluster, 't', 10)
     const leaderId = await cluster.leaderId('t')
     const other = cluster.brokers[leaderId % 3]!
     cluster.faults.requests.length = 0
@@ -184,8 +191,8 @@ suite('bucket operations', { concurrency: true }, () => {
     using stray = new TemporaryDirectory()
     let urlOfThird: string | null = null
     const settingsOf = (id: number) => (id === 3 && urlOfThird !== null ? { 'remote.storage.url': urlOfThird } : {})
-    await using cluster = await TieredCluster.start({ brokerCount: 3, settingsOf })
-    await cluster.createTopic('t', MANUAL)
+    await using cluster = await startTiered({ brokerCount: 3, settingsOf })
+    await createTiered(cluster, 't', MANUAL)
     const third = cluster.brokers[2]!
     const expectErrors = (...expected: readonly RegExp[]): Promise<void> =>
       eventually(async () => {
@@ -212,12 +219,12 @@ suite('bucket operations', { concurrency: true }, () => {
   })
 
   test('sync stops at an open transaction, and rejects topics that do not upload', async () => {
-    await using cluster = await TieredCluster.start()
+    await using cluster = await startTiered()
     const { admin } = cluster.client
-    await cluster.createTopic('t', MANUAL)
-    await cluster.createTopic('kept', { ...MANUAL, 'remote.log.copy.disable': 'true' })
+    await createTiered(cluster, 't', MANUAL)
+    await createTiered(cluster, 'kept', { ...MANUAL, 'remote.log.copy.disable': 'true' })
     await admin.createTopic({ name: 'plain' })
-    await cluster.write('t', 3)
+    await writeKeys(cluster, 't', 3)
     using wire = new WireClient(cluster.bootstrap)
     await eventually(() => openTransaction(wire, 't'))
     assert.deepEqual(await admin.bucket.sync(), [

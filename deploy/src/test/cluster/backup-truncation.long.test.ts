@@ -9,7 +9,8 @@ import { TemporaryDirectory } from '@stratalog/test-support'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { BackupWriter } from '../../backup/backup-writer.ts'
 import { runCommand } from '../run-command.ts'
-import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
+import type { InProcessCluster } from './in-process-cluster.ts'
+import { beginLag, createTopic, recover, type Survivor, startSixBrokers } from './truncation-fixture.ts'
 
 interface Case {
   readonly topic: string
@@ -40,7 +41,7 @@ const CASES: readonly Case[] = [
 ]
 
 const directory = new TemporaryDirectory()
-let world: TruncatedCluster
+let world: InProcessCluster
 
 /** Writes each record in its own batch or transaction. */
 async function write({ topic, isTransactional }: Case, prefix: string, count: number): Promise<void> {
@@ -68,8 +69,8 @@ function contentsOf(path: string): Map<string, Buffer> {
 }
 
 async function takeFirstBackup({ topic, isOldBackup }: Case): Promise<void> {
-  await world.run('consume', topic, '--group', `${topic}-readers`, '--quiet')
-  await world.run('backup', directory.join(topic), '--topic', topic)
+  await world.run(['consume', topic, '--group', `${topic}-readers`, '--quiet'])
+  await world.run(['backup', directory.join(topic), '--topic', topic])
   if (!isOldBackup) return
   await using writer = new BackupWriter(BackupStorage.open(directory.join(topic)))
   const manifest = (await writer.open())!
@@ -78,18 +79,18 @@ async function takeFirstBackup({ topic, isOldBackup }: Case): Promise<void> {
 }
 
 before(async () => {
-  world = await TruncatedCluster.start()
+  world = await startSixBrokers()
   const forAll = (step: (each: Case) => Promise<void>): Promise<unknown> => Promise.all(CASES.map(step))
   await forAll(async (each) => {
-    await world.createTopic(each.topic, each.survivor)
+    await createTopic(world, each.topic, each.survivor)
     if (each.isCompacted)
       await world.client.admin.alterTopicConfig(each.topic, { set: { 'cleanup.policy': 'compact' } })
     await write(each, 'kept', 3)
   })
-  await world.beginLag()
+  await beginLag(world)
   await forAll((each) => write(each, 'lost', each.lostCount))
   for (const each of CASES) await takeFirstBackup(each)
-  await world.recover()
+  await recover(world)
   await forAll((each) => write(each, 'fresh', each.freshCount))
 }, TIMEOUT)
 after(async () => {
@@ -101,8 +102,7 @@ for (const { topic } of CASES.filter(({ lostCount }) => lostCount > 0)) {
   test(`a backup with lost records is not continued (${topic})`, TIMEOUT, async () => {
     const path = directory.join(topic)
     const saved = contentsOf(path)
-    const { status, stderr } = await runCommand(['backup', path, '--prune'], { bootstrap: world.bootstrap })
-    assert.equal(status, 6, stderr)
+    const { stderr } = await world.run(['backup', path, '--prune'], { status: 6 })
     assert.match(stderr, new RegExp(`BACKUP_MISMATCH: the log of ${topic}-0 [^]*new directory`))
     assert.deepEqual(contentsOf(path), saved)
     const verified = await runCommand(['backup', 'verify', path])
@@ -113,9 +113,9 @@ for (const { topic } of CASES.filter(({ lostCount }) => lostCount > 0)) {
 for (const { topic } of CASES.filter(({ lostCount }) => lostCount === 0)) {
   test(`a backup without lost records is continued (${topic})`, TIMEOUT, async () => {
     const path = directory.join(topic)
-    await world.run('backup', path, '--topic', topic)
-    await world.run('backup', path, '--topic', topic)
-    await world.run('restore', path, '--rename', `${topic}=${topic}-copy`, '--no-groups')
+    await world.run(['backup', path, '--topic', topic])
+    await world.run(['backup', path, '--topic', topic])
+    await world.run(['restore', path, '--rename', `${topic}=${topic}-copy`, '--no-groups'])
     assert.deepEqual(await valuesOf(`${topic}-copy`), ['kept 0', 'kept 1', 'kept 2', 'fresh 0', 'fresh 1', 'fresh 2'])
   })
 }

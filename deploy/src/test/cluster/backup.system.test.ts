@@ -12,7 +12,7 @@ import { createProducer } from '@stratalog/producer'
 import { testRandom } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { startCommand } from '../command-process.ts'
-import { type CommandResult, runCommand } from '../run-command.ts'
+import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const random = testRandom('backup')
@@ -69,10 +69,7 @@ async function fillTopics({ admin }: Client): Promise<void> {
     await Promise.all(sends.flat())
   }
   await admin.deleteRecords({ topic: 'mixed', partition: 0, beforeOffset: 123 })
-  await source.until(
-    async () => (await recordsOf(source.client, 'keyed')).length < 500,
-    () => 'nothing was compacted',
-  )
+  await source.until(async () => (await recordsOf(source.client, 'keyed')).length < 500, 'nothing was compacted')
 }
 
 async function fillOthers({ admin }: Client): Promise<void> {
@@ -108,30 +105,21 @@ async function boundsOf({ admin }: Client, topic: string, partitionCount: number
   return responses.map(({ logStartOffset, visibleEnd, error }) => [logStartOffset, visibleEnd, error])
 }
 
-async function run(cluster: ProcessCluster, ...args: string[]): Promise<CommandResult> {
-  const result = await runCommand(args, { bootstrap: cluster.brokers.bootstrap })
-  assert.equal(result.status, 0, result.stderr)
-  return result
-}
-
 it('a backup that was killed under load is completed by the next runs, and restored record by record', async () => {
   await source.whileSending('live', async () => {
-    const first = startCommand(['backup', directory, '--rate-limit', '20KiB'], { bootstrap: source.brokers.bootstrap })
-    await source.until(
-      async () => existsSync(`${directory}/topics`),
-      () => 'the backup has begun no file',
-    )
+    const first = startCommand(['backup', directory, '--rate-limit', '20KiB'], { bootstrap: source.bootstrap })
+    await source.until(async () => existsSync(`${directory}/topics`), 'the backup has begun no file')
     first.kill('SIGKILL')
     await new Promise((resolve) => first.once('close', resolve))
-    await run(source, 'backup', directory)
-    await run(source, 'backup', 'verify', directory)
+    await source.run(['backup', directory])
+    await source.run(['backup', 'verify', directory])
   })
-  await run(source, 'backup', directory)
-  const again = JSON.parse((await run(source, 'backup', directory, '--output', 'json')).stdout.toString())
+  await source.run(['backup', directory])
+  const again = JSON.parse((await source.run(['backup', directory, '--output', 'json'])).stdout.toString())
   assert.equal(again.added.recordCount, 0)
-  await run(source, 'backup', 'verify', directory)
+  await source.run(['backup', 'verify', directory])
 
-  await run(target, 'restore', directory)
+  await target.run(['restore', directory])
   for (const [topic, partitionCount] of [
     ['mixed', 2],
     ['stamped', 1],
@@ -173,23 +161,20 @@ it('groups resume at their offsets, and users, ACLs and quotas are restored', as
   }
   assert.deepEqual(await state(target.client), await state(source.client))
   // A cluster that does not require authentication still accepts and verifies credentials.
-  const login = (password: string) =>
-    createClient({ bootstrap: target.brokers.bootstrap, auth: { user: USER, password } })
+  const login = (password: string) => createClient({ bootstrap: target.bootstrap, auth: { user: USER, password } })
   await using right = login(PASSWORD)
   assert.ok((await right.admin.describeCluster()).clusterId)
 })
 
 it('a repeated restore changes nothing, and a restore over other records is rejected', async () => {
-  await run(target, 'restore', directory, '--topic', 'mixed', '--topic', 'live')
+  await target.run(['restore', directory, '--topic', 'mixed', '--topic', 'live'])
   await using producer = createProducer(target.client)
   await producer.send({ topic: 'live', partition: 1, value: 'new' })
   const before = await recordsOf(target.client, 'live')
-  const refused = await runCommand(['restore', directory, '--topic', 'live'], { bootstrap: target.brokers.bootstrap })
-  assert.equal(refused.status, 4, refused.stderr)
+  const refused = await target.run(['restore', directory, '--topic', 'live'], { status: 4 })
   assert.match(refused.stderr, /TOPIC_ALREADY_EXISTS.*live-1/)
   assert.deepEqual(await recordsOf(target.client, 'live'), before)
-  await run(
-    target,
+  await target.run([
     'restore',
     directory,
     '--topic',
@@ -198,7 +183,7 @@ it('a repeated restore changes nothing, and a restore over other records is reje
     'live=live-before',
     '--replication-factor',
     '1',
-  )
+  ])
   assert.deepEqual(await recordsOf(target.client, 'live-before'), await recordsOf(source.client, 'live'))
 })
 
@@ -206,14 +191,14 @@ it('a restore continues through leader changes', async () => {
   await using producer = createProducer(source.client)
   await source.client.admin.createTopic({ name: 'large', partitionCount: 1 })
   for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: random.bytes(100_000) })
-  await run(source, 'backup', directory, '--topic', 'large')
+  await source.run(['backup', directory, '--topic', 'large'])
   const { admin } = target.client
-  const restoring = run(target, 'restore', directory, '--topic', 'large', '--rate-limit', '1MiB')
+  const restoring = target.run(['restore', directory, '--topic', 'large', '--rate-limit', '1MiB'])
   const isBegun = async (): Promise<boolean> => {
     const [response] = await admin.listOffsets([{ topic: 'large', partition: 0, position: 'latest' }])
     return response!.visibleEnd > 0
   }
-  await target.until(isBegun, () => 'nothing is restored')
+  await target.until(isBegun, 'nothing is restored')
   const [topic] = await admin.describeTopics(['large'])
   for (const brokerId of topic!.partitions[0]!.replicas.toReversed()) await admin.transferLeader('large', 0, brokerId)
   assert.doesNotMatch((await restoring).stderr, /RESTORE_REPEATED/)
@@ -227,26 +212,26 @@ it('a re-created topic is saved in addition to the old one, until that is pruned
   await source.client.admin.createTopic({ name: 'stamped', partitionCount: 1 })
   await using producer = createProducer(source.client)
   await producer.send({ topic: 'stamped', value: 'another' })
-  await run(source, 'backup', directory)
+  await source.run(['backup', directory])
   const { topics } = JSON.parse(
-    (await run(source, 'backup', 'verify', directory, '--output', 'json')).stdout.toString(),
+    (await source.run(['backup', 'verify', directory, '--output', 'json'])).stdout.toString(),
   )
   const entries = (topics as { topic: string; topicId: string; missingSince: string | null }[]).filter(
     ({ topic }) => topic === 'stamped',
   )
   const gone = entries.find(({ missingSince }) => missingSince !== null)
   assert.equal(entries.length, 2)
-  await run(target, 'restore', directory, '--topic', gone!.topicId, '--rename', 'stamped=stamped-before')
+  await target.run(['restore', directory, '--topic', gone!.topicId, '--rename', 'stamped=stamped-before'])
   assert.deepEqual(await recordsOf(target.client, 'stamped-before'), old)
-  await run(source, 'backup', directory, '--prune')
-  const pruned = await run(source, 'restore', directory, '--dry-run', '--output', 'json')
+  await source.run(['backup', directory, '--prune'])
+  const pruned = await source.run(['restore', directory, '--dry-run', '--output', 'json'])
   assert.doesNotMatch(pruned.stdout.toString(), new RegExp(gone!.topicId))
   assert.equal(existsSync(`${directory}/topics/stamped/${gone!.topicId}`), false)
 })
 
 /** Copies the data directories while the brokers are paused, like an atomic disk snapshot. */
 function copyDirectories(to: string): void {
-  const pids = source.brokers.brokers.map(({ pid }) => pid)
+  const pids = source.brokers.map(({ pid }) => pid)
   for (const pid of pids) process.kill(pid, 'SIGSTOP')
   for (const brokerId of [1, 2, 3])
     cpSync(source.dataDir(brokerId), join(to, `broker-${brokerId}`), { recursive: true })
@@ -260,7 +245,7 @@ it('snapshots of data directories taken under load form a cluster with every ack
     acknowledged = await recordsOf(source.client, 'live')
     copyDirectories(copies)
   })
-  await run(source, 'backup', 'verify', join(copies, 'broker-1'))
+  await source.run(['backup', 'verify', join(copies, 'broker-1')])
   // Its segments are of an earlier moment than its other files, as when a tool copies file by file.
   const torn = join(source.path, 'torn')
   cpSync(join(copies, 'broker-1'), torn, { recursive: true })
@@ -270,7 +255,7 @@ it('snapshots of data directories taken under load form a cluster with every ack
   assert.match(refused.stderr, /BACKUP_DAMAGED.*live-0.*it was synced up to offset/)
 
   // The copies know the addresses of the brokers that they were made from.
-  await source.brokers.stop()
+  await source.stop()
   await using copied = await DevCluster.start({ brokerCount: 3, dataDir: copies, basePort: 0 })
   await using client = createClient({ bootstrap: copied.bootstrap })
   await source.waitUntilHealthy(client)

@@ -38,7 +38,7 @@ test('bulk data stays intact while one broker is paused, another is killed, and 
         return producer.send({ topic: TOPIC, partition: number % PARTITION_COUNT, value: valueAt(number) })
       }),
     )
-  const [paused, killed] = cluster.brokers.brokers
+  const [paused, killed] = cluster.brokers
   await send()
   process.kill(paused!.pid, 'SIGSTOP')
   await send().finally(() => process.kill(paused!.pid, 'SIGCONT'))
@@ -47,7 +47,7 @@ test('bulk data stays intact while one broker is paused, another is killed, and 
   const rest = async (): Promise<void> => {
     await Promise.all([send(), killed!.kill()])
     await send()
-    await cluster.brokers.restart(killed!.brokerId)
+    await cluster.restart(killed!.brokerId)
     await send()
   }
   await Promise.all([readAll(cluster, STEPS * STEP_COUNT), rest()])

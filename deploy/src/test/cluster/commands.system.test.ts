@@ -7,8 +7,7 @@ const TOPIC = 'orders'
 
 test('the CLI shows a three-broker cluster, moves leaders, and reports a broker that is down', async () => {
   await using cluster = await ProcessCluster.start()
-  const command = (...args: string[]): Promise<CommandResult> =>
-    runCommand(args, { bootstrap: cluster.brokers.bootstrap })
+  const command = (...args: string[]): Promise<CommandResult> => runCommand(args, { bootstrap: cluster.bootstrap })
   const json = async (...args: string[]): Promise<ReturnType<typeof JSON.parse>> => {
     const { status, stdout, stderr } = await command(...args, '--output', 'json')
     assert.equal(status, 0, stderr)
@@ -45,7 +44,7 @@ test('the CLI shows a three-broker cluster, moves leaders, and reports a broker 
   assert.equal((await json('broker', 'undrain', '3')).drained, false)
   assert.equal((await command('broker', 'drain', '77')).status, 3)
 
-  await cluster.brokers.brokers[2]!.kill()
+  await cluster.broker(3).kill()
   let health: CommandResult | null = null
   await cluster.until(
     async () => {

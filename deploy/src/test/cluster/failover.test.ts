@@ -11,9 +11,9 @@ test('each broker in turn is killed under load; nothing is lost, and it catches 
   await cluster.waitForPreferredLeaders()
   for (const brokerId of [1, 2, 3]) {
     await cluster.whileSending(TOPIC, async () => {
-      await cluster.brokers.brokers[brokerId - 1]!.kill()
+      await cluster.broker(brokerId).kill()
       // One of the three is the active controller, whose election the request rides out.
-      const quorum = await fetch(`http://${cluster.brokers.brokers[brokerId % 3]!.address}/v1/cluster/quorum`)
+      const quorum = await fetch(`http://${cluster.brokers[brokerId % 3]!.address}/v1/cluster/quorum`)
       assert.equal(quorum.status, 200, await quorum.text())
       await cluster.send(TOPIC, 200)
       await cluster.until(
@@ -23,7 +23,7 @@ test('each broker in turn is killed under load; nothing is lost, and it catches 
         },
         () => `a partition has no other leader than broker ${brokerId}`,
       )
-      await cluster.brokers.restart(brokerId)
+      await cluster.restart(brokerId)
       await cluster.waitUntilHealthy()
     })
   }

@@ -2,14 +2,9 @@ import assert from 'node:assert/strict'
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
-import type { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
-
-function broker(cluster: ProcessCluster, brokerId: number): BrokerProcess {
-  return cluster.brokers.brokers[brokerId - 1]!
-}
 
 async function leaderOf(cluster: ProcessCluster, partition: number): Promise<number> {
   const [topic] = await cluster.client.admin.describeTopics([TOPIC])
@@ -21,7 +16,7 @@ async function leaderOf(cluster: ProcessCluster, partition: number): Promise<num
 function awaitOtherLeader(cluster: ProcessCluster, partition: number, formerLeaderId: number): Promise<void> {
   return cluster.until(
     async () => (await leaderOf(cluster, partition)) !== formerLeaderId,
-    () => `no other broker than ${formerLeaderId} became the leader of partition ${partition}`,
+    `no other broker than ${formerLeaderId} became the leader of partition ${partition}`,
   )
 }
 
@@ -60,8 +55,8 @@ describe('brokers that restart with their data', () => {
 
   it('all brokers are killed simultaneously, and restart with all data', async () => {
     await cluster.send(TOPIC, 1000)
-    await Promise.all([1, 2, 3].map((id) => broker(cluster, id).kill()))
-    await Promise.all([1, 2, 3].map((id) => cluster.brokers.restart(id)))
+    await Promise.all([1, 2, 3].map((id) => cluster.broker(id).kill()))
+    await Promise.all([1, 2, 3].map((id) => cluster.restart(id)))
     await cluster.send(TOPIC, 100)
     await cluster.waitUntilHealthy()
     await cluster.assertNoRecordLost(TOPIC)
@@ -70,12 +65,12 @@ describe('brokers that restart with their data', () => {
   it('a broker paused past the election timeout neither serves nor acknowledges when it resumes', async () => {
     const victim = await leaderOf(cluster, 0)
     await cluster.whileSending(TOPIC, async () => {
-      process.kill(broker(cluster, victim).pid, 'SIGSTOP')
+      process.kill(cluster.broker(victim).pid, 'SIGSTOP')
       try {
         await awaitOtherLeader(cluster, 0, victim)
         await cluster.send(TOPIC, 30)
       } finally {
-        process.kill(broker(cluster, victim).pid, 'SIGCONT')
+        process.kill(cluster.broker(victim).pid, 'SIGCONT')
       }
       await cluster.waitUntilHealthy()
     })
@@ -88,9 +83,9 @@ test('a broker whose disk was wiped rejoins with new replicas and catches up fro
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 500)
   await cluster.whileSending(TOPIC, async () => {
-    await broker(cluster, 2).kill()
+    await cluster.broker(2).kill()
     rmSync(cluster.dataDir(2), { recursive: true })
-    await cluster.brokers.restart(2)
+    await cluster.restart(2)
     await cluster.waitUntilHealthy()
   })
   await rebuilt(cluster, 2)
@@ -105,7 +100,7 @@ test('a broker whose disk was wiped rejoins with new replicas and catches up fro
   )
   await cluster.assertNoRecordLost(TOPIC)
   // The rebuilt replica is a voter: with another broker down, it is needed for the majority.
-  await broker(cluster, 3).kill()
+  await cluster.broker(3).kill()
   await cluster.send(TOPIC, 100)
   await cluster.assertNoRecordLost(TOPIC)
 })
@@ -114,17 +109,17 @@ test('a stale copy of a data directory is detected', async () => {
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
-  await broker(cluster, 3).kill()
+  await cluster.broker(3).kill()
   const copy = join(cluster.path, 'copy-of-3')
   cpSync(cluster.dataDir(3), copy, { recursive: true })
-  await cluster.brokers.restart(3)
+  await cluster.restart(3)
   await cluster.send(TOPIC, 300)
   await cluster.waitUntilHealthy()
   await cluster.waitUntilReplicated()
-  await broker(cluster, 3).kill()
+  await cluster.broker(3).kill()
   rmSync(cluster.dataDir(3), { recursive: true })
   cpSync(copy, cluster.dataDir(3), { recursive: true })
-  await cluster.brokers.restart(3)
+  await cluster.restart(3)
   await cluster.waitUntilHealthy()
   await rebuilt(cluster, 3)
   await cluster.send(TOPIC, 100)
@@ -137,7 +132,7 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
   await cluster.send(TOPIC, 2000)
   await cluster.waitUntilReplicated()
   const victim = await leaderOf(cluster, 0)
-  await broker(cluster, victim).kill()
+  await cluster.broker(victim).kill()
   const damages: Array<(segment: string) => void> = [
     (segment) => flipBit(segment, 0.3),
     (segment) => truncateSync(segment, Math.floor(readFileSync(segment).length / 2)),
@@ -147,7 +142,7 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
   const intactBytes = readFileSync(flippedSegment)
   for (const [partition, damage] of damages.entries()) damage(segmentOf(directoryOf(cluster, victim, partition)))
   await cluster.send(TOPIC, 100)
-  await cluster.brokers.restart(victim)
+  await cluster.restart(victim)
   await cluster.assertNoRecordLost(TOPIC)
   let isRepaired = false
   let lastGenerations = ''
@@ -179,13 +174,10 @@ test('the broker detects a flipped bit in an unread replica, and repairs it in p
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)
-  await cluster.until(
-    async () => {
-      const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(directoryOf(cluster, id, 0))))
-      return logs.every((log) => log.equals(logs[0]!))
-    },
-    () => 'the replicas differ',
-  )
+  await cluster.until(async () => {
+    const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(directoryOf(cluster, id, 0))))
+    return logs.every((log) => log.equals(logs[0]!))
+  }, 'the replicas differ')
   await cluster.waitUntilHealthy()
   assert.deepEqual(await generations(cluster, victim), [0, 0, 0])
   assert.equal(await leaderOf(cluster, 0), leader)

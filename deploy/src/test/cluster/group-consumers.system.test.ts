@@ -29,7 +29,7 @@ class Ledger {
 }
 
 async function join(cluster: ProcessCluster, ledger: Ledger): Promise<Member> {
-  const consumer = createConsumer({ bootstrap: cluster.brokers.bootstrap })
+  const consumer = createConsumer({ bootstrap: cluster.bootstrap })
   const subscription = await consumer.subscribe({
     group: GROUP,
     topics: [TOPIC],
@@ -58,12 +58,12 @@ test('a group reads every record while its coordinator is killed, and members jo
   await cluster.whileSending(TOPIC, async () => {
     const { coordinator } = await cluster.client.admin.describeGroup(GROUP)
     const killedMs = performance.now()
-    await cluster.brokers.brokers[coordinator!.brokerId! - 1]!.kill()
+    await cluster.broker(coordinator!.brokerId!).kill()
     await new Promise((resolve) => first.subscription.once('committed', resolve))
     failoverMs = performance.now() - killedMs
     const third = await join(cluster, ledger)
     await settled(cluster, [first, second, third])
-    await cluster.brokers.restart(coordinator!.brokerId!)
+    await cluster.restart(coordinator!.brokerId!)
     // Simulates a crash: the connections close without a leave request.
     await third.consumer.client.close()
     await third.running.catch(() => {})
@@ -81,7 +81,7 @@ test('a group reads every record while its coordinator is killed, and members jo
     const { partitions } = await cluster.client.admin.describeGroup(GROUP)
     return partitions.every(({ lagRecords }) => lagRecords === 0)
   }
-  await cluster.until(committed, () => 'not everything is committed')
+  await cluster.until(committed, 'not everything is committed')
   const written = end.reduce((sum, { visibleEnd }) => sum + visibleEnd, 0)
   t.diagnostic(
     `${ledger.counts.size} records, ${duplicates} twice; commits again ${Math.round(failoverMs)} ms after the kill`,

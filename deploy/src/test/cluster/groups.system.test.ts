@@ -13,7 +13,7 @@ const PARTITION_COUNT = 3
 type Beat = stratalog.v1.GroupHeartbeatResponse
 
 function clientOf(cluster: ProcessCluster): GroupsClient {
-  return new GroupsClient(cluster.brokers.brokers.map(({ address }) => address))
+  return new GroupsClient(cluster.brokers.map(({ address }) => address))
 }
 
 function join(groups: GroupsClient, groupId: string, memberId = 'm1'): Promise<Beat> {
@@ -52,13 +52,13 @@ describe('groups of one cluster', () => {
       epochs.set(name, memberEpoch)
       await commit(groups, name, 100 + i, memberEpoch)
     }
-    await Promise.all([1, 2, 3].map((id) => cluster.brokers.brokers[id - 1]!.kill()))
-    await Promise.all([1, 2, 3].map((id) => cluster.brokers.restart(id)))
+    await Promise.all([1, 2, 3].map((id) => cluster.broker(id).kill()))
+    await Promise.all([1, 2, 3].map((id) => cluster.restart(id)))
     for (const [i, name] of names.entries()) {
       assert.deepEqual(await committed(groups, name), Array(PARTITION_COUNT).fill(100 + i))
       await commit(groups, name, 200 + i, epochs.get(name)!)
     }
-    const { address } = cluster.brokers.brokers[0]!
+    const { address } = cluster.broker(1)
     let listed: string[] = []
     await cluster.until(
       async () => {
@@ -78,7 +78,7 @@ describe('groups of one cluster', () => {
     for (const offset of [10, 20, 30]) {
       await commit(groups, 'billing', offset, memberEpoch)
       const { brokerId } = await groups.coordinatorOf('billing')
-      await cluster.brokers.brokers[brokerId - 1]!.kill()
+      await cluster.broker(brokerId).kill()
       assert.deepEqual(await committed(groups, 'billing'), [offset, offset, offset])
       assert.notEqual((await groups.coordinatorOf('billing')).brokerId, brokerId)
       const beat = await groups.heartbeat({
@@ -89,7 +89,7 @@ describe('groups of one cluster', () => {
       })
       assert.equal(beat.memberEpoch, memberEpoch)
       await commit(groups, 'billing', offset + 5, memberEpoch)
-      await cluster.brokers.restart(brokerId)
+      await cluster.restart(brokerId)
       await cluster.waitUntilHealthy()
     }
   })
@@ -106,14 +106,14 @@ describe('groups of one cluster', () => {
       async () => {
         const describe = (address: string) =>
           groups.connection(address).call(GroupsService.describeGroup, { groupId: 'described' })
-        const responses = await Promise.all(cluster.brokers.brokers.map(({ address }) => describe(address)))
+        const responses = await Promise.all(cluster.brokers.map(({ address }) => describe(address)))
         named = responses.map(({ coordinator }) => coordinator?.leaderId)
         return new Set(named).size === 1
       },
       () => `the brokers name different coordinators: ${named}`,
     )
     const brokerId = named[0]!
-    for (const { address, brokerId: contactedBrokerId } of cluster.brokers.brokers) {
+    for (const { address, brokerId: contactedBrokerId } of cluster.brokers) {
       const client = groups.connection(address)
       let described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
       // Brokers also learn the partitions' end offsets with a delay.
@@ -140,7 +140,7 @@ describe('groups of one cluster', () => {
       const error = await client.failure(GroupsService.fetchOffsets, { groupId: 'described' })
       assert.equal(error.code, 'NOT_COORDINATOR')
       assert.equal(error.leader?.leaderId, brokerId)
-      assert.equal(`${error.leader?.host}:${error.leader?.port}`, cluster.brokers.brokers[brokerId - 1]!.address)
+      assert.equal(`${error.leader?.host}:${error.leader?.port}`, cluster.broker(brokerId).address)
     }
   })
 
@@ -151,7 +151,7 @@ describe('groups of one cluster', () => {
     await cluster.client.admin.deleteTopic(TOPIC)
     await cluster.until(
       async () => (await committed(groups, 'leaving')).length === 0,
-      () => 'the offsets of a topic that is gone are still there',
+      'the offsets of a topic that is gone are still there',
     )
     const notification = await groups.heartbeat({ groupId: 'leaving', memberId: 'm1', memberEpoch, owned: assignment! })
     assert.deepEqual(notification.assignment?.partitions ?? [], [])
@@ -180,14 +180,14 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
     })
     const { brokerId } = await others.coordinatorOf(groupId)
     await others.call(GroupsService.fetchOffsets, { groupId })
-    await cluster.brokers.brokers[brokerId - 1]![end]()
+    await cluster.broker(brokerId)[end]()
     await committed(others, groupId)
     assert.equal(notification, null, 'the heartbeat is still pending')
     await join(others, groupId, 'm2')
     await noted
     const kept = notification!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
     assert.ok(kept.length < PARTITION_COUNT, 'some partitions are revoked from the member')
-    await cluster.brokers.restart(brokerId)
+    await cluster.restart(brokerId)
     await cluster.waitForPreferredLeaders()
   }
 })
@@ -203,29 +203,24 @@ test('checkpoints allow the log to be trimmed, and a broker that fell behind its
   await commit(groups, 'billing', 1, memberEpoch)
   const { brokerId } = await groups.coordinatorOf('billing')
   const away = brokerId === 3 ? 2 : 3
-  await cluster.brokers.brokers[away - 1]!.kill()
+  await cluster.broker(away).kill()
   await groups.call(GroupsService.deleteGroup, { groupId: 'forgotten' })
   const offsetsLog = async (): Promise<number> => {
     const partitions = await cluster.client.admin.describePartitions({ topics: ['__consumer_offsets'] })
     return partitions[0]!.logStartOffset!
   }
   let offset = 1
-  await cluster.until(
-    async () => {
-      await Promise.all(Array.from({ length: 200 }, () => commit(groups, 'billing', ++offset, memberEpoch)))
-      return (await offsetsLog()) > 0
-    },
-    () => 'the log of the groups is not trimmed',
-  )
-  await cluster.brokers.restart(away)
+  await cluster.until(async () => {
+    await Promise.all(Array.from({ length: 200 }, () => commit(groups, 'billing', ++offset, memberEpoch)))
+    return (await offsetsLog()) > 0
+  }, 'the log of the groups is not trimmed')
+  await cluster.restart(away)
   await cluster.waitUntilHealthy()
   // To observe the state of the broker that was down, leave only it and the other follower up.
-  await cluster.brokers.brokers[brokerId - 1]!.kill()
+  await cluster.broker(brokerId).kill()
   await cluster.client.admin.transferLeader('__consumer_offsets', 0, away).catch(() => undefined)
   assert.deepEqual(await committed(groups, 'billing'), [offset, offset, offset])
-  const { groups: listed } = await groups
-    .connection(cluster.brokers.brokers[away - 1]!.address)
-    .call(GroupsService.listGroups, {})
+  const { groups: listed } = await groups.connection(cluster.broker(away).address).call(GroupsService.listGroups, {})
   assert.deepEqual(
     listed.map(({ groupId }) => groupId),
     ['billing'],
@@ -249,9 +244,9 @@ test('an offsets topic created by a single broker gains replicas when others joi
   for (const id of [2, 3]) await admin.drainBroker(id, { undo: true })
   await cluster.until(
     async () => (await copies()).every((count) => count === 3),
-    () => 'the topic of the groups has not got its copies',
+    'the topic of the groups has not got its copies',
   )
   await cluster.waitUntilHealthy()
-  await cluster.brokers.brokers[0]!.kill()
+  await cluster.broker(1).kill()
   assert.deepEqual(await committed(groups, 'billing'), [10, 10, 10])
 })

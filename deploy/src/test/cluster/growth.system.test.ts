@@ -1,35 +1,19 @@
 /** A cluster of real processes grows and shrinks under load, controllers included. */
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
-import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
-import { runCommand } from '../run-command.ts'
+import { expectCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
 test('one broker grows to five and shrinks to three others, without a failed write or a lost record', async () => {
   await using cluster = await ProcessCluster.start(1)
-  await using joined = new AsyncDisposableStack()
   const { admin } = cluster.client
-  let { bootstrap } = cluster.brokers
-  const run = async (...args: string[]): Promise<string> => {
-    const { status, stdout, stderr } = await runCommand(args, { bootstrap })
-    assert.equal(status, 0, `${stdout}${stderr}`)
-    return String(stdout)
-  }
+  let { bootstrap } = cluster
+  const run = async (...args: string[]): Promise<string> => (await expectCommand(args, { bootstrap })).stdout
   const start = async (brokerId: number): Promise<void> => {
-    const broker = await BrokerProcess.start({
-      brokerId,
-      dataDir: cluster.dataDir(brokerId),
-      logPath: join(cluster.path, `broker-${brokerId}.log`),
-      host: '127.0.0.1',
-      port: 0,
-      settings: { join: cluster.brokers.peerAddresses.join(','), 'broker.host': `host-${brokerId}` },
-    })
-    joined.defer(() => broker.stop())
-    bootstrap = broker.address
+    bootstrap = (await cluster.join(brokerId, { 'broker.host': `host-${brokerId}` })).address
   }
   const settlesWith = async (controllerIds: readonly number[]): Promise<void> => {
     let state = ''
@@ -65,7 +49,7 @@ test('one broker grows to five and shrinks to three others, without a failed wri
   await transfer()
   await cluster.until(
     async () => (await run('consume', 'ledger', '--quiet')) === 'x\n'.repeat(6),
-    () => 'the three transactions are not read once each',
+    'the three transactions are not read once each',
   )
   assert.match(
     await run('cluster', 'health'),

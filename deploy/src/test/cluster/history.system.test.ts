@@ -42,7 +42,7 @@ describe('replicas of one cluster', () => {
   it('records deleted through any broker are removed from every replica, across kills and leader changes', async () => {
     const { admin } = cluster.client
     await cluster.send(TOPIC, 600)
-    const addresses = cluster.brokers.bootstrap.split(',')
+    const addresses = cluster.bootstrap.split(',')
     const status = async () => (await admin.describePartitions({ topics: [TOPIC] }))[0]!
     let deleted = 0
     for (const [round, address] of addresses.entries()) {
@@ -54,11 +54,8 @@ describe('replicas of one cluster', () => {
       const done = await client.admin.deleteRecords({ topic: TOPIC, partition: 0, beforeOffset: deleted })
       assert.equal(done.logStartOffset, deleted)
       const brokerId = leaderId!
-      await cluster.brokers.brokers[brokerId - 1]!.kill()
-      await cluster.until(
-        async () => ![null, brokerId].includes((await status()).leaderId),
-        () => 'no replica takes over',
-      )
+      await cluster.broker(brokerId).kill()
+      await cluster.until(async () => ![null, brokerId].includes((await status()).leaderId), 'no replica takes over')
       assert.equal((await status()).logStartOffset, deleted, 'the next leader has the same log start offset')
       const [response] = await admin.listOffsets([{ topic: TOPIC, partition: 0, position: 'earliest' }])
       assert.equal(response?.offset, deleted)
@@ -69,12 +66,12 @@ describe('replicas of one cluster', () => {
         (error) =>
           isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && error.metadata['logStartOffset'] === String(deleted),
       )
-      await cluster.brokers.restart(brokerId)
+      await cluster.restart(brokerId)
       await cluster.waitUntilHealthy()
       for (const copy of addresses) {
         await cluster.until(
           async () => (await readCopy(copy, deleted - 1, visibleEnd!)) === 'OFFSET_OUT_OF_RANGE',
-          () => `the copy at ${copy} still serves what was deleted`,
+          `the copy at ${copy} still serves what was deleted`,
         )
         const read = await readCopy(copy, deleted, visibleEnd!)
         assert.equal(read[0], deleted, `the replica at ${copy}: ${String(read).slice(0, 100)}`)
@@ -93,12 +90,12 @@ describe('replicas of one cluster', () => {
     for (const brokerId of [1, 2, 3]) {
       await cluster.until(
         async () => ((await markOf(brokerId))?.committedEnd ?? 0) >= visibleEnd!,
-        () => `broker ${brokerId} does not say what is committed`,
+        `broker ${brokerId} does not say what is committed`,
       )
     }
     // The next leader begins with an entry of its own.
     const before = await markOf(3)
-    await cluster.brokers.brokers[1]!.kill()
+    await cluster.broker(2).kill()
     assert.equal((await markOf(2))?.committedEnd, before?.committedEnd)
   })
 })

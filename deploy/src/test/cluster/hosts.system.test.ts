@@ -1,31 +1,11 @@
 /** Operator scenarios through the CLI: hosts that die, are replaced, or start without their disk. */
 import assert from 'node:assert/strict'
 import { readFile, rename, rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { BrokerProcess, BrokerStartError } from '../../cli/cluster/broker-process.ts'
-import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
-
-/**
- * A broker that joins by the addresses of the others.
- * @param peerListen its address for them; default a free one.
- */
-function joiner(cluster: ProcessCluster, brokerId: number, peerListen?: string): Promise<BrokerProcess> {
-  return BrokerProcess.start({
-    brokerId,
-    dataDir: cluster.dataDir(brokerId),
-    logPath: join(cluster.path, `broker-${brokerId}.log`),
-    host: '127.0.0.1',
-    port: 0,
-    settings: {
-      join: cluster.brokers.peerAddresses.join(','),
-      ...(peerListen === undefined ? {} : { 'peer.listen': peerListen }),
-    },
-  })
-}
 
 async function logOf(broker: BrokerProcess): Promise<Record<string, unknown>[]> {
   const text = await readFile(broker.logPath, 'utf8')
@@ -39,40 +19,30 @@ test('a broker that has joined restarts with the same settings, and a dead host 
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
-  const joined = await joiner(cluster, 4)
+  const joined = await cluster.join(4)
   await joined.stop()
-  const fourth = await joiner(cluster, 4)
-  const dead = cluster.brokers.brokers[1]!
+  await cluster.join(4)
+  const dead = cluster.broker(2)
   await dead.kill()
-  const args = ['broker', 'decommission', '2', '--yes', '--wait', '--output', 'json']
-  const { status, stdout, stderr } = await runCommand(args, { bootstrap: cluster.brokers.bootstrap })
-  assert.equal(status, 0, stderr)
-  assert.deepEqual([JSON.parse(String(stdout)).removed, JSON.parse(String(stdout)).broker], [true, null])
+  const { stdout } = await cluster.run(['broker', 'decommission', '2', '--yes', '--wait', '--output', 'json'])
+  assert.deepEqual([JSON.parse(stdout).removed, JSON.parse(stdout).broker], [true, null])
 
-  const fifth = await joiner(cluster, 5, dead.peerAddress)
-  try {
-    const { admin } = cluster.client
-    await cluster.until(
-      async () => {
-        const { brokers } = await admin.describeCluster()
-        return brokers.length === 4 && brokers.every(({ state }) => state === 'running')
-      },
-      () => 'not all brokers are up',
-    )
-    // A broker that starts again knows its settings before it knows the cluster.
-    await cluster.brokers.brokers[0]!.stop()
-    await cluster.brokers.restart(1)
-    await cluster.waitUntilHealthy()
-    await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [5, 1, 3] })
-    await cluster.waitUntilHealthy()
-    await cluster.send(TOPIC, 300)
-    await cluster.assertNoRecordLost(TOPIC)
-    const broken = (await logOf(fifth)).filter(({ msg }) => msg === 'the connection to a broker was lost')
-    assert.ok(broken.length <= 1, `one broker was stopped, and connections broke ${broken.length} times`)
-  } finally {
-    await fifth.stop()
-    await fourth.stop()
-  }
+  const fifth = await cluster.join(5, { 'peer.listen': dead.peerAddress })
+  const { admin } = cluster.client
+  await cluster.until(async () => {
+    const { brokers } = await admin.describeCluster()
+    return brokers.length === 4 && brokers.every(({ state }) => state === 'running')
+  }, 'not all brokers are up')
+  // A broker that starts again knows its settings before it knows the cluster.
+  await cluster.broker(1).stop()
+  await cluster.restart(1)
+  await cluster.waitUntilHealthy()
+  await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [5, 1, 3] })
+  await cluster.waitUntilHealthy()
+  await cluster.send(TOPIC, 300)
+  await cluster.assertNoRecordLost(TOPIC)
+  const broken = (await logOf(fifth)).filter(({ msg }) => msg === 'the connection to a broker was lost')
+  assert.ok(broken.length <= 1, `one broker was stopped, and connections broke ${broken.length} times`)
 })
 
 test('a broker with an unmounted disk is refused if it has the only replica, else rebuilt and reported', async () => {
@@ -82,9 +52,9 @@ test('a broker with an unmounted disk is refused if it has the only replica, els
   await admin.createTopic({ name: 'only', partitionCount: 3, replicationFactor: 1 })
   await cluster.send('only', 300)
   const directory = cluster.dataDir(2)
-  await cluster.brokers.brokers[1]!.stop()
+  await cluster.broker(2).stop()
   await rename(directory, `${directory}.unmounted`)
-  await assert.rejects(cluster.brokers.restart(2), (error) => {
+  await assert.rejects(cluster.restart(2), (error) => {
     assert.ok(error instanceof BrokerStartError, String(error))
     assert.equal(error.code, 'REGISTRATION_REFUSED')
     assert.match(error.message, /new data directory.* only-\d: mount the disk/)
@@ -92,16 +62,16 @@ test('a broker with an unmounted disk is refused if it has the only replica, els
   })
   await rm(directory, { recursive: true })
   await rename(`${directory}.unmounted`, directory)
-  await cluster.brokers.restart(2)
+  await cluster.restart(2)
   await cluster.waitUntilHealthy()
   await cluster.assertNoRecordLost('only')
 
   await admin.deleteTopic('only')
-  await cluster.brokers.brokers[1]!.stop()
+  await cluster.broker(2).stop()
   await rm(directory, { recursive: true })
-  await cluster.brokers.restart(2)
+  await cluster.restart(2)
   await cluster.waitUntilHealthy()
-  const logs = await Promise.all(cluster.brokers.brokers.map(logOf))
+  const logs = await Promise.all(cluster.brokers.map(logOf))
   assert.ok(logs[1]!.some(({ msg }) => /previous data directory of this broker is gone/.test(String(msg))))
   const leaders = [logs[0]!, logs[2]!].filter((log) =>
     log.some(({ msg }) => /a broker has started without its previous data directory/.test(String(msg))),
@@ -113,7 +83,7 @@ test('two brokers that swap addresses are discovered, although the settings have
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
-  const [first, second, third] = cluster.brokers.brokers
+  const [first, second, third] = cluster.brokers
   const controllers = [first, second, third].map((each) => `${each!.brokerId}@${each!.peerAddress}`).join(',')
   await Promise.all([second!.stop(), third!.stop()])
   const moved = await Promise.all(

@@ -11,7 +11,7 @@ test('each record is delivered once and in order, whichever broker is killed', a
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.waitUntilHealthy()
-  const { brokers } = cluster.brokers
+  const { brokers } = cluster
   const seen = new Map<string, string>()
   const lastOffsets = new Map<unknown, number>()
   let id = ''

@@ -44,11 +44,8 @@ before(async () => {
   await cluster.send('quiet', 3)
   const dataDir = cluster.dataDir(1)
   assert.match(readFileSync(join(dataDir, 'meta.properties'), 'utf8'), /^version=1$/m)
-  await load.run(cluster.brokers.bootstrap, async () => {
-    await cluster.until(
-      async () => hasJournal(dataDir),
-      () => 'the broker has created no journal',
-    )
+  await load.run(cluster.bootstrap, async () => {
+    await cluster.until(async () => hasJournal(dataDir), 'the broker has created no journal')
     const count = load.acknowledged.length + 50 * PARTITION_COUNT
     await until(() => load.acknowledged.length > count, 'more writes')
     const committedPath = join(dataDir, 'committed-offset-checkpoint')
@@ -56,7 +53,7 @@ before(async () => {
     const readCommitted = (): string => readFileSync(committedPath, 'utf8')
     const committed = readCommitted()
     await until(() => readCommitted() !== committed, 'journaled records are listed as committed')
-    await cluster.brokers.broker(1).kill()
+    await cluster.broker(1).kill()
   })
   cpSync(dataDir, crashed, { recursive: true })
   await loseUnsyncedWrites(crashed)

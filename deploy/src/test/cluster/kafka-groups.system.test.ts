@@ -43,7 +43,7 @@ class Member {
    * @returns its broker id.
    */
   async connect(): Promise<number> {
-    for (const { address } of this.#cluster.brokers.brokers) {
+    for (const { address } of this.#cluster.brokers) {
       try {
         using any = await KafkaWireClient.connect(address)
         const { coordinators } = await any.call(FindCoordinator, 6, { coordinatorKeys: [this.#groupId] })
@@ -65,14 +65,11 @@ class Member {
    */
   async join(): Promise<readonly number[]> {
     let assigned: readonly number[] = []
-    await this.#cluster.until(
-      async () => {
-        await this.connect()
-        assigned = await this.#joinOnce()
-        return true
-      },
-      () => 'the member does not join',
-    )
+    await this.#cluster.until(async () => {
+      await this.connect()
+      assigned = await this.#joinOnce()
+      return true
+    }, 'the member does not join')
     return assigned
   }
 
@@ -159,7 +156,7 @@ describe('groups of Kafka clients', () => {
     using member = new Member(cluster, 'leaving')
     await member.join()
     const coordinatorId = await member.connect()
-    using other = await KafkaWireClient.connect(cluster.brokers.brokers[coordinatorId % 3]!.address)
+    using other = await KafkaWireClient.connect(cluster.brokers[coordinatorId % 3]!.address)
     const { groupId, memberId } = member.identity
     const { errorCode, members } = await other.call(LeaveGroup, 4, { groupId, members: [{ memberId }] })
     assert.deepEqual([errorCode, members[0]?.errorCode], [0, 0])
@@ -171,17 +168,14 @@ describe('groups of Kafka clients', () => {
     assert.deepEqual(await member.join(), PARTITIONS)
     assert.equal(await member.commit(7), 0)
     const killed = await member.connect()
-    await cluster.brokers.brokers[killed - 1]!.kill()
-    await cluster.until(
-      async () => {
-        await member.connect()
-        return (await member.beat()) === 0
-      },
-      () => 'the next coordinator does not know the member',
-    )
+    await cluster.broker(killed).kill()
+    await cluster.until(async () => {
+      await member.connect()
+      return (await member.beat()) === 0
+    }, 'the next coordinator does not know the member')
     assert.equal(await member.committed(), 7)
     assert.equal(await member.commit(8), 0)
-    await cluster.brokers.restart(killed)
+    await cluster.restart(killed)
     await cluster.waitForPreferredLeaders()
   })
 
@@ -194,13 +188,10 @@ describe('groups of Kafka clients', () => {
     const reading = (async () => {
       for await (const { partition } of subscription) read.add(partition)
     })()
-    await cluster.until(
-      async () => {
-        await member.connect()
-        return (await member.beat()) === KAFKA_ERRORS.REBALANCE_IN_PROGRESS
-      },
-      () => 'the member is not notified that another has joined',
-    )
+    await cluster.until(async () => {
+      await member.connect()
+      return (await member.beat()) === KAFKA_ERRORS.REBALANCE_IN_PROGRESS
+    }, 'the member is not notified that another has joined')
     const kept = await member.join()
     assert.ok(kept.length > 0 && kept.length < PARTITIONS.length, `the member keeps partitions ${kept.join()}`)
     await cluster.until(

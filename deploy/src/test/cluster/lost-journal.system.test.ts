@@ -29,8 +29,7 @@ async function loseJournal(dataDir: string): Promise<void> {
 for (const brokerIds of [[1], [1, 2, 3]]) {
   test(`after the journals of brokers ${brokerIds} are lost, one command accepts the loss`, async () => {
     await using cluster = await ProcessCluster.start(brokerIds.length)
-    const { brokers, client } = cluster
-    const { bootstrap } = brokers
+    const { bootstrap, client } = cluster
     const run = async (...args: string[]): Promise<[number | null, string]> => {
       const { status, stdout, stderr } = await runCommand(args, { bootstrap })
       return [status, `${stdout}${stderr}`]
@@ -46,7 +45,7 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
       assert.equal((await consume()).match(/.+/g)?.length, 3)
       const count = load.acknowledged.length + 20 * PARTITION_COUNT
       await until(() => load.acknowledged.length > count, 'more writes')
-      await Promise.all(brokerIds.map((id) => brokers.broker(id).kill()))
+      await Promise.all(brokerIds.map((id) => cluster.broker(id).kill()))
     })
     for (const id of brokerIds) await loseJournal(cluster.dataDir(id))
 
@@ -72,7 +71,7 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
     assert.ok(remaining.length > 0 && load.missingFrom(remaining).length > 0)
     assert.equal((await runCommand(['sql', `SELECT count(*) FROM ${TOPIC}`, ...accepting])).status, 6)
 
-    await Promise.all(brokerIds.map((id) => brokers.restart(id)))
+    await Promise.all(brokerIds.map((id) => cluster.restart(id)))
     await eventually(async () => {
       const [status, output] = await run('cluster', 'health')
       assert.notEqual(status, 0)
@@ -94,15 +93,15 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
 
 test('a broker keeps a journal that it cannot read, or whose partitions are not mounted', async () => {
   await using cluster = await ProcessCluster.start(1)
-  const { brokers, client } = cluster
+  const { client } = cluster
   const dataDir = cluster.dataDir(1)
   await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
   const load = new JournalLoad()
-  await load.run(brokers.bootstrap, async () => {
+  await load.run(cluster.bootstrap, async () => {
     await until(() => hasJournal(dataDir), 'the broker has a journal')
     const count = load.acknowledged.length + 20 * PARTITION_COUNT
     await until(() => load.acknowledged.length > count, 'more writes')
-    await brokers.broker(1).kill()
+    await cluster.broker(1).kill()
   })
   const whileEmpty = async (name: string, act: () => Promise<void>): Promise<void> => {
     const path = join(dataDir, name)
@@ -113,14 +112,14 @@ test('a broker keeps a journal that it cannot read, or whose partitions are not 
     renameSync(`${path}.away`, path)
   }
   const unreadable = { code: 'DATA_DIRECTORY_UNUSABLE', message: /the journal cannot be read/ }
-  await whileEmpty('journal', () => assert.rejects(brokers.restart(1), unreadable))
+  await whileEmpty('journal', () => assert.rejects(cluster.restart(1), unreadable))
   await whileEmpty('topics', async () => {
-    await brokers.restart(1)
-    await brokers.broker(1).stop()
+    await cluster.restart(1)
+    await cluster.broker(1).stop()
   })
   assert.ok(hasJournal(dataDir))
-  await brokers.restart(1)
+  await cluster.restart(1)
   await cluster.waitUntilHealthy()
   assert.equal(hasJournal(dataDir), false)
-  assert.deepEqual(load.missingFrom(await replayed({ bootstrap: brokers.bootstrap })), [])
+  assert.deepEqual(load.missingFrom(await replayed({ bootstrap: cluster.bootstrap })), [])
 })

@@ -99,11 +99,11 @@ test('brokers stay within 512 MiB while they write, serve reads, compact and cat
 }, async (t) => {
   const settings = { 'memory.limit.bytes': String(LIMIT_BYTES), 'log.cleaner.backoff.ms': '500' }
   await using cluster = await ProcessCluster.start(3, settings)
-  const { bootstrap } = cluster.brokers
+  const { bootstrap } = cluster
   await cluster.createTopic(TOPIC, PARTITION_COUNT)
   const configs = { 'cleanup.policy': 'compact', 'segment.bytes': String(16 * MIB) }
   await cluster.client.admin.createTopic({ name: COMPACTED_TOPIC, partitionCount: 1, replicationFactor: 3, configs })
-  const checkPeaks = (phase: string, brokers = cluster.brokers.brokers): void => {
+  const checkPeaks = (phase: string, brokers = cluster.brokers): void => {
     const peaks = brokers.map(({ pid }) => peakRssBytes(pid))
     const text = `peak RSS after ${phase}: ${peaks.map((bytes) => Math.ceil(bytes / MIB)).join(', ')} MiB`
     t.diagnostic(text)
@@ -113,7 +113,7 @@ test('brokers stay within 512 MiB while they write, serve reads, compact and cat
   await Promise.all([produceRound(bootstrap), consume(bootstrap, ROUND_RECORD_COUNT)])
   checkPeaks('writes with live consumers')
 
-  const addresses = cluster.brokers.brokers.map(({ address }) => address)
+  const addresses = cluster.brokers.map(({ address }) => address)
   await Promise.all([
     produceRound(bootstrap, { acks: 'leader', idempotent: false }),
     produceKeys(bootstrap),
@@ -121,17 +121,14 @@ test('brokers stay within 512 MiB while they write, serve reads, compact and cat
     fetchWithKafka(addresses),
   ])
   const hasCompacted = ({ logPath }: BrokerProcess): boolean => readFileSync(logPath, 'utf8').includes('"compacted"')
-  await cluster.until(
-    async () => cluster.brokers.brokers.every(hasCompacted),
-    () => 'a broker has not compacted',
-  )
+  await cluster.until(async () => cluster.brokers.every(hasCompacted), 'a broker has not compacted')
   checkPeaks('writes with acks=leader, compaction and reads of old records')
 
-  await cluster.brokers.brokers[2]!.kill()
+  await cluster.broker(3).kill()
   await produceRound(bootstrap)
-  checkPeaks('writes with a broker down', cluster.brokers.brokers.slice(0, 2))
+  checkPeaks('writes with a broker down', cluster.brokers.slice(0, 2))
 
-  await cluster.brokers.restart(3)
+  await cluster.restart(3)
   await Promise.all([produceRound(bootstrap), consume(bootstrap, ROUND_RECORD_COUNT)])
   await cluster.waitUntilHealthy()
   checkPeaks('its catch-up under load')

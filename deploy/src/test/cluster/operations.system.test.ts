@@ -3,22 +3,9 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import { isStratalogError, type TopicMetadata } from '@stratalog/client'
-import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
-
-/** A broker that joins a running cluster by the address of one of its members. */
-function joiner(cluster: ProcessCluster, brokerId: number): Promise<BrokerProcess> {
-  return BrokerProcess.start({
-    brokerId,
-    dataDir: cluster.dataDir(brokerId),
-    logPath: join(cluster.path, `broker-${brokerId}.log`),
-    host: '127.0.0.1',
-    port: 0,
-    settings: { join: cluster.brokers.peerAddresses.join(',') },
-  })
-}
 
 async function replicasOf(cluster: ProcessCluster, partition: number): Promise<number[]> {
   const partitions = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
@@ -29,28 +16,24 @@ test('under load, a broker joins by address and takes over a partition, and anot
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 1000)
-  const fourth = await joiner(cluster, 4)
-  try {
-    const { admin } = cluster.client
-    await cluster.whileSending(TOPIC, async () => {
-      await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
-      await cluster.waitUntilHealthy()
-      assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
-      await cluster.until(
-        async () => !existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)),
-        () => 'the directory of the moved replica is not removed',
-      )
-      await admin.decommissionBroker(2)
-      await cluster.until(
-        async () => (await admin.describeCluster()).brokers.every(({ brokerId }) => brokerId !== 2),
-        () => 'broker 2 is still there',
-      )
-    })
-    for (const partition of [0, 1, 2]) assert.ok(!(await replicasOf(cluster, partition)).includes(2))
-    await cluster.assertNoRecordLost(TOPIC)
-  } finally {
-    await fourth.stop()
-  }
+  await cluster.join(4)
+  const { admin } = cluster.client
+  await cluster.whileSending(TOPIC, async () => {
+    await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
+    await cluster.waitUntilHealthy()
+    assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
+    await cluster.until(
+      async () => !existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)),
+      'the directory of the moved replica is not removed',
+    )
+    await admin.decommissionBroker(2)
+    await cluster.until(
+      async () => (await admin.describeCluster()).brokers.every(({ brokerId }) => brokerId !== 2),
+      'broker 2 is still there',
+    )
+  })
+  for (const partition of [0, 1, 2]) assert.ok(!(await replicasOf(cluster, partition)).includes(2))
+  await cluster.assertNoRecordLost(TOPIC)
 })
 
 describe('brokers that stay in the cluster', () => {
@@ -71,15 +54,12 @@ describe('brokers that stay in the cluster', () => {
     assert.deepEqual(new Set(await leaders()), new Set([1, 2, 3]))
     await cluster.whileSending(TOPIC, async () => {
       await admin.drainBroker(1)
-      await cluster.until(
-        async () => !(await leaders()).includes(1),
-        () => 'broker 1 still leads',
-      )
+      await cluster.until(async () => !(await leaders()).includes(1), 'broker 1 still leads')
       await assert.rejects(admin.drainBroker(2), (error) => isStratalogError(error, 'QUORUM_WOULD_BE_LOST'))
       await admin.drainBroker(1, { undo: true })
       await cluster.until(
         async () => (await leaders()).filter((leader) => leader === 1).length === 2,
-        () => 'broker 1 does not lead what it should',
+        'broker 1 does not lead what it should',
       )
     })
     await cluster.assertNoRecordLost(TOPIC)
@@ -87,9 +67,9 @@ describe('brokers that stay in the cluster', () => {
 
   it('brokers are restarted one after another without a failed write', async () => {
     await cluster.whileSending(TOPIC, async () => {
-      for (const { brokerId } of [...cluster.brokers.brokers]) {
-        await cluster.brokers.brokers[brokerId - 1]!.stop()
-        await cluster.brokers.restart(brokerId)
+      for (const { brokerId } of [...cluster.brokers]) {
+        await cluster.broker(brokerId).stop()
+        await cluster.restart(brokerId)
         await cluster.waitUntilHealthy()
       }
     })
@@ -98,27 +78,24 @@ describe('brokers that stay in the cluster', () => {
 
   it('every broker describes the cluster and executes admin commands', async () => {
     const { createClient } = await import('@stratalog/client')
-    for (const { brokerId, address } of cluster.brokers.brokers) {
+    for (const { brokerId, address } of cluster.brokers) {
       await using client = createClient({ bootstrap: address })
       await client.admin.createTopic({ name: `from-${brokerId}`, partitionCount: 2, replicationFactor: 3 })
     }
-    for (const { address } of cluster.brokers.brokers) {
+    for (const { address } of cluster.brokers) {
       await using client = createClient({ bootstrap: address })
       await cluster.until(
         async () => (await client.admin.listTopics()).length === 4,
-        () => `${address} does not know of all topics`,
+        `${address} does not know of all topics`,
       )
       // A new topic has a leader before all its replicas exist.
       await cluster.waitUntilHealthy(client)
       let topics: TopicMetadata[] = []
       // Each broker learns of leaders by itself.
-      await cluster.until(
-        async () => {
-          topics = await client.admin.listTopics()
-          return topics.every(({ partitions }) => partitions.every(({ leaderId }) => leaderId !== null))
-        },
-        () => `${address} does not know all leaders`,
-      )
+      await cluster.until(async () => {
+        topics = await client.admin.listTopics()
+        return topics.every(({ partitions }) => partitions.every(({ leaderId }) => leaderId !== null))
+      }, `${address} does not know all leaders`)
       assert.deepEqual(topics.map(({ name }) => name).sort(), ['from-1', 'from-2', 'from-3', TOPIC])
       assert.equal((await client.admin.describeCluster()).brokers.length, 3)
     }

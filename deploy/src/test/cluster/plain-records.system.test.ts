@@ -51,7 +51,7 @@ describe('one cluster', () => {
     const topic = 'over-http'
     await cluster.createTopic(topic)
     await cluster.waitUntilHealthy()
-    for (const [turn, { address }] of cluster.brokers.brokers.entries()) {
+    for (const [turn, { address }] of cluster.brokers.entries()) {
       const ask = async (path: string, init: RequestInit = {}): Promise<Json> => {
         const response = await fetch(`http://${address}/v1/topics/${topic}/${path}`, init)
         const body = (await response.json()) as Json
@@ -60,18 +60,14 @@ describe('one cluster', () => {
       }
       const values = PARTITIONS.map((partition) => ({ partition, value: { turn, partition } }))
       const offsets: number[] = []
-      await cluster.until(
-        async () => {
-          // Leaders are still moving to the preferred replicas; resend the affected records.
-          const missing = values.filter(({ partition }) => offsets[partition] === undefined)
-          const body = JSON.stringify({ records: missing })
-          const written = (await ask('records', { method: 'POST', body }))['records'] as Json[]
-          for (const { partition, offset } of written)
-            if (typeof offset === 'number') offsets[Number(partition)] = offset
-          return written.every(({ error }) => error === undefined)
-        },
-        () => 'not all records are written',
-      )
+      await cluster.until(async () => {
+        // Leaders are still moving to the preferred replicas; resend the affected records.
+        const missing = values.filter(({ partition }) => offsets[partition] === undefined)
+        const body = JSON.stringify({ records: missing })
+        const written = (await ask('records', { method: 'POST', body }))['records'] as Json[]
+        for (const { partition, offset } of written) if (typeof offset === 'number') offsets[Number(partition)] = offset
+        return written.every(({ error }) => error === undefined)
+      }, 'not all records are written')
       const { records, cursor, problems } = await ask(`search?filter=turn%3D${turn}`)
       const found = (records as Json[]).map(({ partition, offset }) => [partition, offset])
       assert.deepEqual([cursor, problems], [null, []])
@@ -91,7 +87,7 @@ describe('one cluster', () => {
     const topic = 'placed'
     await cluster.createTopic(topic)
     await cluster.waitForPreferredLeaders()
-    for (const { address } of cluster.brokers.brokers) {
+    for (const { address } of cluster.brokers) {
       using client = new WireClient(address)
       const records = Array.from({ length: 30 }, (_, i) => ({
         key: Buffer.from(`key ${i}`),
@@ -114,7 +110,7 @@ describe('one cluster', () => {
   it('one broker serves the records of all leaders exactly once while a leader is killed', async () => {
     await cluster.createTopic(TOPIC)
     await cluster.waitUntilHealthy()
-    const { brokers } = cluster.brokers
+    const { brokers } = cluster
     const clients = brokers.map(({ address }) => new WireClient(address))
     try {
       await cluster.send(TOPIC, 300)

@@ -10,9 +10,10 @@ import { isStratalogError } from '@stratalog/proto'
 import { eventually, scaled, TemporaryDirectory, testRandom, until } from '@stratalog/test-support'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { Cli } from '../compat/cli.ts'
-import { buildPreviousRelease, MixedCluster, missingPreviousRelease, type Release } from '../compat/mixed-cluster.ts'
+import { buildPreviousRelease, missingPreviousRelease } from '../compat/previous-release.ts'
 import { hasJournal } from './journal-load.ts'
 import { type FileSystemName, LoopVolume } from './loop-volume.ts'
+import { ProcessCluster, type Release } from './process-cluster.ts'
 
 const BROKER_IDS = [1, 2, 3]
 const PARTITION_COUNT = 32
@@ -104,18 +105,16 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
   const volumes: LoopVolume[] = []
   for (const dataDir of dataDirs)
     volumes.push(stack.use(await LoopVolume.create(`${dataDir}.img`, dataDir, fileSystem)))
-  const cluster = stack.use(await MixedCluster.plan(directory.path, [], SETTINGS))
+  const cluster = stack.use(await ProcessCluster.plan({ directory: directory.path, settings: SETTINGS }))
   const cli = new Cli(cluster.bootstrap)
-  const deploy = (release: Release): Promise<unknown> =>
-    Promise.all(BROKER_IDS.map((id) => cluster.deploy(id, release)))
-  await deploy(previous)
+  await cluster.deployAll({ release: previous })
   const create = ['topic', 'create', '--partitions', String(PARTITION_COUNT), '--replication-factor', '3']
   await cli.run([...create, 'transfers'])
   await cli.run([...create, 'latest', '--config', 'cleanup.policy=compact'])
   const load = new Load()
 
   for (let cut = 0; cut < 2 * cutCount; cut++) {
-    if (cut <= cutCount) await deploy(BrokerProcess)
+    if (cut <= cutCount) await cluster.deployAll()
     // The previous release has deleted the journal, which must not count as its loss.
     await cli.awaitHealthy()
     if (cut === cutCount) await cli.run(['cluster', 'upgrade'])
@@ -133,7 +132,7 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
       await LoopVolume.cutPower(volumes, cluster.brokers)
     })
     await Promise.all(volumes.map((volume) => volume.restorePower()))
-    await deploy(cut < cutCount ? previous : BrokerProcess)
+    await cluster.deployAll({ release: cut < cutCount ? previous : BrokerProcess })
     await Promise.all(volumes.map((volume) => volume.clear()))
     await eventually(() => load.verify(cli))
   }

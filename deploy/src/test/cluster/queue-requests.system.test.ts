@@ -14,7 +14,7 @@ const numbersBelow = (count: number): number[] => Array.from({ length: count }, 
 
 test('callers receive their own replies from workers on other brokers, also after a broker was killed', async () => {
   await using cluster = await ProcessCluster.start()
-  const { brokers } = cluster.brokers
+  const { brokers } = cluster
   await using resources = new AsyncDisposableStack()
   const clients = brokers.map(({ address }) => resources.use(createClient({ bootstrap: address })))
   const queues = clients.map((client) => resources.use(createQueue<number>(client, QUEUE)))

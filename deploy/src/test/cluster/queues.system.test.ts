@@ -45,10 +45,10 @@ describe('a queue whose brokers are killed', () => {
       },
     })
     for (const brokerId of [1, 2]) {
-      await cluster.brokers.brokers[brokerId - 1]!.kill()
+      await cluster.broker(brokerId).kill()
       // Leaders are changing, and the response waits for them.
       await queue.stats()
-      await cluster.brokers.restart(brokerId)
+      await cluster.restart(brokerId)
       await cluster.waitUntilHealthy()
     }
     await cluster.until(

@@ -3,19 +3,25 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { requestHttp, startTestCluster } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
+import { createProducer } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
+import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { runCommand } from '../run-command.ts'
-import { ProcessCluster } from './process-cluster.ts'
 
 const LIMIT = { timeout: 120_000 }
 const decommission = (brokerId: number, bootstrap: string) =>
   runCommand(['broker', 'decommission', String(brokerId), '--yes', '--wait'], { bootstrap })
 
 test('a decommissioned broker exits, and the command that talks to it completes', LIMIT, async () => {
-  await using cluster = await ProcessCluster.start()
+  using directory = new TemporaryDirectory()
+  const settings = { 'log.level': 'info', 'shutdown.grace.ms': '2000' }
+  await using cluster = await DevCluster.start({ brokerCount: 3, dataDir: directory.path, basePort: 0, settings })
+  await using client = createClient({ bootstrap: cluster.bootstrap })
   const events: string[] = []
-  const supervised = cluster.brokers.supervise(({ kind, brokerId }) => events.push(`${kind} ${brokerId}`))
-  const { controllerId } = await cluster.client.admin.describeCluster()
-  const leaving = cluster.brokers.broker(controllerId!)
+  const supervised = cluster.supervise(({ kind, brokerId }) => events.push(`${kind} ${brokerId}`))
+  const { controllerId } = await client.admin.describeCluster()
+  const leaving = cluster.broker(controllerId!)
 
   const { status, stdout, stderr } = await decommission(leaving.brokerId, leaving.address)
   assert.equal(status, 0, stderr)
@@ -24,9 +30,12 @@ test('a decommissioned broker exits, and the command that talks to it completes'
   assert.match(await readFile(leaving.logPath, 'utf8'), /error: BROKER_DECOMMISSIONED: broker \d was decommissioned/)
   await assert.rejects(leaving.restart(), { code: 'REGISTRATION_REFUSED', message: /BROKER_DECOMMISSIONED/ })
 
-  await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 3, replicationFactor: 2 })
-  await cluster.send('orders', 10)
-  await cluster.brokers.stop()
+  await client.admin.createTopic({ name: 'orders', partitionCount: 3, replicationFactor: 2 })
+  await using producer = createProducer(client)
+  await Promise.all(
+    Array.from({ length: 10 }, (_, n) => producer.send({ topic: 'orders', partition: n % 3, value: 'x' })),
+  )
+  await cluster.stop()
   await supervised
   assert.deepEqual(events, [`decommissioned ${leaving.brokerId}`])
 })

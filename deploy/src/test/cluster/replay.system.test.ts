@@ -63,7 +63,7 @@ describe('one topic', () => {
   beforeEach(() => cluster.waitUntilHealthy())
 
   it('a replay reads each planned record once while every broker is killed in turn', async () => {
-    await using client = createClient({ bootstrap: cluster.brokers.bootstrap, connectTimeoutMs: 1_000 })
+    await using client = createClient({ bootstrap: cluster.bootstrap, connectTimeoutMs: 1_000 })
     for (const readFrom of ['leader', 'any'] as const) {
       const source = clusterSource(client, { readFrom, stallTimeoutMs: 2_000 })
       const manifest = await planReplay(source, { topics: [TOPIC], splits: 6 })
@@ -72,8 +72,8 @@ describe('one topic', () => {
         const [topic] = await client.admin.describeTopics([TOPIC])
         const leaderId = topic!.partitions[split.partition]!.leaderId
         const brokerId = readFrom === 'leader' && leaderId !== null ? leaderId : (index % 3) + 1
-        seen.push(...(await readOne(source, split, () => cluster.brokers.brokers[brokerId - 1]!.kill())))
-        await cluster.brokers.restart(brokerId)
+        seen.push(...(await readOne(source, split, () => cluster.broker(brokerId).kill())))
+        await cluster.restart(brokerId)
         await cluster.waitUntilHealthy()
       }
       assert.equal(new Set(seen).size, RECORDS)
@@ -100,7 +100,7 @@ describe('one topic', () => {
         () => `broker ${brokerId} has not noted all that is committed`,
       )
     }
-    for (const process of cluster.brokers.brokers) await process.kill()
+    for (const process of cluster.brokers) await process.kill()
     for (const brokerId of [1, 2, 3]) {
       const directory = directorySource(cluster.dataDir(brokerId))
       const seen: string[] = []

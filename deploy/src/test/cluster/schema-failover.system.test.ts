@@ -34,7 +34,7 @@ before(async () => {
 after(() => cluster[Symbol.asyncDispose]())
 
 function reconnect(): void {
-  const addresses = cluster.brokers.brokers.map(({ address }) => address)
+  const addresses = cluster.brokers.map(({ address }) => address)
   registries = addresses.map((_, index) => registryAt(...addresses.slice(index), ...addresses.slice(0, index)))
 }
 
@@ -84,17 +84,14 @@ async function killLeaders(workload: Workload): Promise<void> {
   for (let killCount = 0; killCount < KILL_COUNT && !workload.isStopping; killCount++) {
     await workload.awaitProgress()
     let leaderId: number | null = null
-    await cluster.until(
-      async () => {
-        const partitions = await cluster.client.admin.describePartitions({ includeInternal: true })
-        leaderId = partitions.find(({ topic }) => topic === SCHEMAS_TOPIC)?.leaderId ?? null
-        return leaderId !== null
-      },
-      () => 'the registry has no leader',
-    )
-    await cluster.brokers.broker(leaderId!).kill()
+    await cluster.until(async () => {
+      const partitions = await cluster.client.admin.describePartitions({ includeInternal: true })
+      leaderId = partitions.find(({ topic }) => topic === SCHEMAS_TOPIC)?.leaderId ?? null
+      return leaderId !== null
+    }, 'the registry has no leader')
+    await cluster.broker(leaderId!).kill()
     await workload.awaitProgress()
-    await cluster.brokers.restart(leaderId!)
+    await cluster.restart(leaderId!)
     await cluster.waitUntilHealthy()
     reconnect()
   }
@@ -104,7 +101,7 @@ async function killLeaders(workload: Workload): Promise<void> {
 /** Checks that each broker has exactly the acknowledged schemas, each as one version. */
 async function assertComplete(): Promise<void> {
   assert.equal(new Set(ids.values()).size, ids.size, 'an id was issued twice')
-  for (const { address } of cluster.brokers.brokers) {
+  for (const { address } of cluster.brokers) {
     const registry = registryAt(address)
     const subjects = await registry.subjects()
     const versions = await Promise.all(subjects.map((subject) => registry.versions(subject)))
@@ -146,9 +143,8 @@ test('clients cannot write to, change or delete the topic of the registry', asyn
 })
 
 test('after all brokers are killed, the registry is complete and continues with a greater id', async () => {
-  const { brokers } = cluster
-  await Promise.all(brokers.brokers.map((broker) => broker.kill()))
-  await Promise.all(brokers.brokers.map(({ brokerId }) => brokers.restart(brokerId)))
+  await Promise.all(cluster.brokers.map((broker) => broker.kill()))
+  await Promise.all(cluster.brokers.map(({ brokerId }) => cluster.restart(brokerId)))
   await assertComplete()
   const id = await cluster.client.schemas.register('later', { schema: '"int"' })
   assert.ok(id > Math.max(...ids.values()), `id ${id} follows all earlier ones`)

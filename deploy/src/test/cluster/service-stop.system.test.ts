@@ -38,16 +38,13 @@ test('a service that receives SIGTERM under load, with one broker of three down,
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic('in')
   await cluster.createTopic('out')
-  const args = ['--conditions=typescript-source', SERVICE, cluster.brokers.bootstrap, 'in', 'out']
+  const args = ['--conditions=typescript-source', SERVICE, cluster.bootstrap, 'in', 'out']
   const service = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   const reports = new ServiceReports(service)
   const exited = once(service, 'exit')
   await cluster.whileSending('in', async () => {
-    await cluster.until(
-      async () => reports.of('acknowledged').size > 100,
-      () => 'the service does not work',
-    )
-    await cluster.brokers.brokers[2]!.kill()
+    await cluster.until(async () => reports.of('acknowledged').size > 100, 'the service does not work')
+    await cluster.broker(3).kill()
     service.kill('SIGTERM')
     await completes(exited, 'the shutdown of the service').finally(() => service.kill('SIGKILL'))
   })

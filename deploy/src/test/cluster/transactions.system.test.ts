@@ -16,7 +16,7 @@ let producer: Producer
 before(async () => {
   cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC, 1)
-  producer = createProducer({ bootstrap: cluster.brokers.bootstrap }, { bufferMemoryBytes: 64 * KIB })
+  producer = createProducer({ bootstrap: cluster.bootstrap }, { bufferMemoryBytes: 64 * KIB })
 })
 
 after(async () => {
@@ -25,9 +25,7 @@ after(async () => {
 })
 
 async function command(...args: string[]): Promise<string> {
-  const { status, stdout, stderr } = await runCommand(args, { bootstrap: cluster.brokers.bootstrap })
-  assert.equal(status, 0, stderr)
-  return String(stdout)
+  return (await cluster.run(args)).stdout
 }
 
 /** Writes more than the producer buffers. */
@@ -48,7 +46,7 @@ async function untilMetric(series: string, isExpected: (sum: number) => boolean)
   const sums: number[] = []
   const readSum = async (): Promise<boolean> => {
     let sum = 0
-    for (const { address } of cluster.brokers.brokers) {
+    for (const { address } of cluster.brokers) {
       const lines = (await (await fetch(`http://${address}/metrics`)).text()).split('\n')
       sum += Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length))
     }
@@ -85,13 +83,10 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
   const refused = assert.rejects(hanging, { code: 'TRANSACTION_ABORTED' })
   await written.promise
   let listed: { producerId: number; producerEpoch: number; state: string; partitions: unknown }[] = []
-  await cluster.until(
-    async () => {
-      listed = JSON.parse(await command('transaction', 'list', '--output', 'json'))
-      return listed.length > 0
-    },
-    () => 'the transaction is not listed',
-  )
+  await cluster.until(async () => {
+    listed = JSON.parse(await command('transaction', 'list', '--output', 'json'))
+    return listed.length > 0
+  }, 'the transaction is not listed')
   const [{ producerId, producerEpoch, state, partitions }] = listed as [(typeof listed)[0]]
   assert.deepEqual([listed.length, state, partitions], [1, 'open', [{ topic: TOPIC, partition: 0 }]])
   await cluster.client.admin.produceRecords({ topic: TOPIC, records: [{ value: Buffer.from('behind') }] })
@@ -99,10 +94,7 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
   await untilMetric('stratalog_transactions_active{state="open"}', (count) => count === 1)
   await untilMetric('stratalog_transaction_oldest_open_seconds', (seconds) => seconds >= 1)
   await command('transaction', 'abort', `${producerId}:${producerEpoch}`, '--yes')
-  await cluster.until(
-    async () => (await valuesRead()).has('behind'),
-    () => 'readers still wait',
-  )
+  await cluster.until(async () => (await valuesRead()).has('behind'), 'readers still wait')
   assert.deepEqual(await valuesRead(), new Set(['before', 'behind']))
   ended.resolve()
   await refused
@@ -110,10 +102,7 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
 
   await producer.transaction((tx) => writeMuch(tx, 'committed'))
   const expected = new Set(['before', 'behind', 'committed'])
-  await cluster.until(
-    async () => (await valuesRead()).has('committed'),
-    () => 'the committed records are not read',
-  )
+  await cluster.until(async () => (await valuesRead()).has('committed'), 'the committed records are not read')
   for (const brokerId of [1, 2, 3]) {
     let found = new Set<string>()
     // Brokers checkpoint the committed offsets of their replicas once per second.
@@ -130,7 +119,7 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
 
 it('aborting an unknown transaction fails with UNKNOWN_PRODUCER_ID', async () => {
   const { status, stderr } = await runCommand(['transaction', 'abort', '999999:3', '--yes'], {
-    bootstrap: cluster.brokers.bootstrap,
+    bootstrap: cluster.bootstrap,
   })
   assert.match(stderr, /^error: UNKNOWN_PRODUCER_ID: /)
   assert.notEqual(status, 0)

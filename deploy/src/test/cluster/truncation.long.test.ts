@@ -20,7 +20,8 @@ import type { TableGap } from '@stratalog/proto'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { startCommand } from '../command-process.ts'
 import { readTableColumn } from '../table-column.ts'
-import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
+import type { InProcessCluster } from './in-process-cluster.ts'
+import { beginLag, createTopic, recover, type Survivor, startSixBrokers, writeValues } from './truncation-fixture.ts'
 
 type Scenario = (topic: string, survivor: Survivor) => AsyncGenerator<void, void>
 
@@ -32,7 +33,8 @@ const LOST = Array.from({ length: 20 }, (_, index) => `lost ${index}`)
 /** More than were lost, so that the log grows past the readers' positions. */
 const FRESH = Array.from({ length: 40 }, (_, index) => `fresh ${index}`)
 
-let world: TruncatedCluster
+let world: InProcessCluster
+let recoveryReport: string
 const starts: (() => Promise<AsyncGenerator<void, void>>)[] = []
 
 function scenario(name: string, body: Scenario, survivors: readonly Survivor[] = ['lagging', 'none']): void {
@@ -40,7 +42,7 @@ function scenario(name: string, body: Scenario, survivors: readonly Survivor[] =
     const topic = `topic${starts.length}`
     let steps: AsyncGenerator<void, void>
     starts.push(async () => {
-      await world.createTopic(topic, survivor)
+      await createTopic(world, topic, survivor)
       steps = body(topic, survivor)
       return steps
     })
@@ -67,9 +69,9 @@ async function valuesOf(topic: string): Promise<string[]> {
 }
 
 async function* readAcrossRecovery(topic: string, options: ConsumerOptions, from: 'earliest' | 'latest') {
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   const consumer = createConsumer(world.client, options)
   const subscription = await consumer.assign({ topics: [topic], from })
   const resets: ResetEvent[] = []
@@ -81,7 +83,7 @@ async function* readAcrossRecovery(topic: string, options: ConsumerOptions, from
   const reader = collect(subscription)
   await (from === 'earliest' ? reader.reach(LOST.at(-1)) : until(() => isConnected, 'the first response'))
   yield
-  await world.write(topic, FRESH)
+  await writeValues(world, topic, FRESH)
   return { ...reader, resets, [Symbol.asyncDispose]: () => consumer.close() }
 }
 
@@ -106,21 +108,21 @@ scenario('a running group member reads every new record', async function* (topic
   await using consumer = createConsumer(world.client)
   const subscription = await consumer.subscribe({ group: topic, topics: [topic], from: 'earliest' })
   const reader = collect(subscription)
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   await reader.reach(LOST.at(-1))
   await subscription.commit()
   yield
-  await world.write(topic, FRESH)
+  await writeValues(world, topic, FRESH)
   await Promise.race([reader.reach(FRESH.at(-1)), reader.ended])
   assert.deepEqual(reader.values, [...KEPT, ...LOST, ...FRESH])
 })
 
 scenario('a stopped group resumes at the truncation, also after a stale commit', async function* (topic) {
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   const subscribe = async () => {
     const consumer = createConsumer(world.client)
     const reader = collect(await consumer.subscribe({ group: topic, topics: [topic], from: 'earliest' }))
@@ -132,8 +134,8 @@ scenario('a stopped group resumes at the truncation, also after a stale commit',
   }
   const [stale] = await world.client.admin.fetchOffsets(topic)
   yield
-  assert.match(world.report, new RegExp(`${topic}\\b.*${topic}\\b.*\\b${stale!.offset}\\b`))
-  await world.write(topic, FRESH)
+  assert.match(recoveryReport, new RegExp(`${topic}\\b.*${topic}\\b.*\\b${stale!.offset}\\b`))
+  await writeValues(world, topic, FRESH)
   {
     await using second = await subscribe()
     await second.reach(FRESH.at(-1))
@@ -165,7 +167,8 @@ scenario('a queue worker gets every new job, and a lost job cannot be acknowledg
   await finish(LOST.length - 1)
   const [held] = await queue.take({ count: 1, waitMs: 20_000 })
   yield
-  await world.write(
+  await writeValues(
+    world,
     topic,
     FRESH.map((value) => JSON.stringify(value)),
   )
@@ -175,13 +178,13 @@ scenario('a queue worker gets every new job, and a lost job cannot be acknowledg
 })
 
 scenario('a replay does not mix the old log with the new one', async function* (topic) {
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   const source = clusterSource(world.client)
   const { splits } = await planReplay(source, { topics: [topic] })
   yield
-  await world.write(topic, FRESH)
+  await writeValues(world, topic, FRESH)
   const readAll = async (): Promise<void> => {
     for (const split of splits) for await (const _ of readSplit(source, split));
   }
@@ -198,20 +201,20 @@ async function* writeTableAcrossRecovery(topic: string, survivor: Survivor, isWr
     : null
   process.once('exit', () => writer?.kill('SIGKILL'))
   const catchUp = async (last: string | undefined): Promise<void> => {
-    if (writer === null) await world.run('table', 'run', topic, '--once')
+    if (writer === null) await world.run(['table', 'run', topic, '--once'])
     await until(
       async () => (await readTableColumn(directory.path, 'value')).values.includes(last!),
       `the row ${last}`,
       120_000,
     )
   }
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   await catchUp(LOST.at(-1))
   const [old] = await world.client.admin.listOffsets([{ topic, partition: 0, position: 'latest' }])
   yield
-  await world.write(topic, FRESH)
+  await writeValues(world, topic, FRESH)
   await catchUp(FRESH.at(-1))
   writer?.kill('SIGKILL')
   const { values, gaps } = await readTableColumn(directory.path, 'value')
@@ -234,9 +237,9 @@ scenario('a table writer that starts after the log has grown back detects the tr
 )
 
 scenario('a Kafka consumer receives the diverging epoch and its end offset', async function* (topic, survivor) {
-  await world.write(topic, KEPT)
+  await writeValues(world, topic, KEPT)
   yield
-  await world.write(topic, LOST)
+  await writeValues(world, topic, LOST)
   const [old] = await world.client.admin.listOffsets([{ topic, partition: 0, position: 'latest' }])
   yield
   const { host, port } = await world.client.metadata.refresh([topic]).then(() => world.client.metadata.leader(topic, 0))
@@ -257,7 +260,7 @@ scenario('a Kafka consumer receives the diverging epoch and its end offset', asy
     return endOffset
   }
   assert.ok((await divergence()) < old!.offset!)
-  await world.write(topic, FRESH)
+  await writeValues(world, topic, FRESH)
   await using consumer = createConsumer(world.client)
   const from = { offset: await divergence() }
   const reader = collect(await consumer.assign({ topics: [topic], from, until: 'end' }))
@@ -331,18 +334,18 @@ scenario(
     await until(async () => (await valuesOf(topic)).length > 0, 'the marker')
     yield
     assert.deepEqual(await valuesOf(topic), ['kept'])
-    assert.match(world.report, new RegExp(`committed.*${topic}-0|${topic}-0.*committed`))
+    assert.match(recoveryReport, new RegExp(`committed.*${topic}-0|${topic}-0.*committed`))
   },
   ['lagging'],
 )
 
 before(async () => {
-  world = await TruncatedCluster.start()
+  world = await startSixBrokers()
   const scenarios = await Promise.all(starts.map((start) => start()))
   const advance = () => Promise.all(scenarios.map((steps) => steps.next()))
   await advance()
-  await world.beginLag()
+  await beginLag(world)
   await advance()
-  await world.recover()
+  recoveryReport = await recover(world)
 }, TIMEOUT)
 after(() => world?.[Symbol.asyncDispose]())

@@ -5,8 +5,6 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
-import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
@@ -19,8 +17,7 @@ async function startWithRecords(brokerCount = 3): Promise<ProcessCluster> {
 }
 
 async function cli(cluster: ProcessCluster, line: string): Promise<void> {
-  const { status, stderr } = await runCommand(line.split(' '), { bootstrap: cluster.brokers.bootstrap })
-  assert.equal(status, 0, stderr)
+  await cluster.run(line.split(' '))
 }
 
 function directoriesOf(cluster: ProcessCluster, brokerId: number): Promise<string[]> {
@@ -36,24 +33,24 @@ async function generationsOf({ client }: ProcessCluster, topic: string): Promise
 /** Restarts a broker with a disk reserve so large that its disk counts as low, while it still accepts writes. */
 async function makeDiskLow(cluster: ProcessCluster, brokerId: number): Promise<void> {
   const { bavail, bsize } = await statfs(cluster.path)
-  await cluster.brokers.broker(brokerId).stop()
-  await cluster.brokers.restart(brokerId, { 'disk.reserve.bytes': String(Math.floor(bavail * bsize * 0.8)) })
+  await cluster.broker(brokerId).stop()
+  await cluster.restart(brokerId, { 'disk.reserve.bytes': String(Math.floor(bavail * bsize * 0.8)) })
 }
 
 test('a broker that was down during the deletion, the reuse of the name and the undeletion keeps its replicas', async () => {
   await using cluster = await startWithRecords()
   const { admin } = cluster.client
   await cluster.waitUntilHealthy()
-  await cluster.brokers.broker(3).kill()
+  await cluster.broker(3).kill()
   await admin.deleteTopic(TOPIC)
   await admin.createTopic({ name: TOPIC, partitionCount: 3, replicationFactor: 2 })
   await admin.undeleteTopic({ name: TOPIC, newName: 'restored' })
   await cluster.send('restored', 30)
-  await cluster.brokers.restart(3)
+  await cluster.restart(3)
   await cluster.waitUntilHealthy()
   assert.deepEqual((await directoriesOf(cluster, 3)).sort(), ['restored-0', 'restored-1', 'restored-2'])
   assert.deepEqual(await generationsOf(cluster, 'restored'), ['1:0', '2:0', '3:0'])
-  await cluster.brokers.broker(1).kill()
+  await cluster.broker(1).kill()
   await cluster.assertNoRecordLost('restored')
 })
 
@@ -62,8 +59,8 @@ test('a deleted topic and its group offsets survive a crash of all brokers', asy
   const { admin } = cluster.client
   await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 0, offset: 5 }])
   await admin.deleteTopic(TOPIC)
-  await Promise.all([1, 2, 3].map((id) => cluster.brokers.broker(id).kill()))
-  await Promise.all([1, 2, 3].map((id) => cluster.brokers.restart(id)))
+  await Promise.all([1, 2, 3].map((id) => cluster.broker(id).kill()))
+  await Promise.all([1, 2, 3].map((id) => cluster.restart(id)))
   await cluster.waitUntilHealthy()
   assert.deepEqual(await admin.fetchOffsets('billing'), [])
   await admin.undeleteTopic({ name: TOPIC })
@@ -75,24 +72,24 @@ test('a broker that has reclaimed its files does not vote for a replica that lac
   await using cluster = await startWithRecords()
   const { admin } = cluster.client
   // Only brokers 1 and 2 receive the last records, and then broker 2 reclaims them.
-  await cluster.brokers.broker(3).stop()
+  await cluster.broker(3).stop()
   await cluster.send(TOPIC, 30)
   await admin.deleteTopic(TOPIC)
-  await cluster.brokers.restart(3)
+  await cluster.restart(3)
   await makeDiskLow(cluster, 2)
   await cluster.until(
     async () => (await directoriesOf(cluster, 2)).length === 0,
-    () => 'broker 2 has not reclaimed its files',
+    'broker 2 has not reclaimed its files',
   )
   assert.deepEqual((await admin.listDeletedTopics())[0]?.lostBrokerIds, [2])
-  await cluster.brokers.broker(1).stop()
+  await cluster.broker(1).stop()
   // The call waits several election timeouts for leaders.
   await admin.undeleteTopic({ name: TOPIC })
   const leaderIds = (await admin.describePartitions({ topics: [TOPIC] })).map(({ leaderId }) => leaderId)
   assert.deepEqual(leaderIds, [null, null, null])
-  await cluster.brokers.restart(1)
-  await cluster.brokers.broker(2).stop()
-  await cluster.brokers.restart(2, { 'disk.reserve.bytes': '-1' })
+  await cluster.restart(1)
+  await cluster.broker(2).stop()
+  await cluster.restart(2, { 'disk.reserve.bytes': '-1' })
   await cluster.waitUntilHealthy()
   assert.deepEqual(await generationsOf(cluster, TOPIC), ['1:0', '2:1', '3:0'])
   await cluster.assertNoRecordLost(TOPIC)
@@ -104,7 +101,7 @@ test('a topic is purged everywhere once a majority has reclaimed it, or its grac
   const waitUntilPurged = (): Promise<void> =>
     cluster.until(
       async () => (await directoriesOf(cluster, 1)).length + (await admin.listDeletedTopics()).length === 0,
-      () => 'the topic was not purged',
+      'the topic was not purged',
     )
   await admin.alterBrokerConfig(null, { set: { 'retention.deleted.topics.ms': 1000 } })
   await admin.deleteTopic(TOPIC)
@@ -158,7 +155,7 @@ test('a transaction that was open during the deletion has the same outcome in th
       for (let count = 0; count < 200; count++) await transaction.send({ topic: 'payments', value: ' '.repeat(1024) })
       await cluster.until(
         async () => (await admin.describePartitions({ topics: [TOPIC] }))[0]!.logBytes > 0,
-        () => 'the transaction has not written its record',
+        'the transaction has not written its record',
       )
       await admin.deleteTopic(TOPIC)
     }),
@@ -187,29 +184,11 @@ test('no record is lost while the replication factor is lowered and raised under
 
 test('when brokers on other hosts join, balancing moves the replicas to different hosts', async () => {
   await using cluster = await startWithRecords()
-  const joined = await Promise.all(
-    [4, 5].map((brokerId) =>
-      BrokerProcess.start({
-        brokerId,
-        dataDir: cluster.dataDir(brokerId),
-        logPath: join(cluster.path, `broker-${brokerId}.log`),
-        host: '127.0.0.1',
-        port: 0,
-        settings: { join: cluster.brokers.peerAddresses.join(','), 'peer.listen': `127.0.0.${brokerId}:0` },
-      }),
-    ),
-  )
-  try {
-    await cluster.createTopic('later')
-    await cluster.until(
-      async () => {
-        const partitions = (await cluster.client.admin.listTopics()).flatMap((topic) => topic.partitions)
-        return partitions.every(({ replicas }) => replicas.includes(4) && replicas.includes(5))
-      },
-      () => 'some replicas still share a host',
-    )
-    await cluster.assertNoRecordLost(TOPIC)
-  } finally {
-    await Promise.all(joined.map((broker) => broker.stop()))
-  }
+  await Promise.all([4, 5].map((brokerId) => cluster.join(brokerId, { 'peer.listen': `127.0.0.${brokerId}:0` })))
+  await cluster.createTopic('later')
+  await cluster.until(async () => {
+    const partitions = (await cluster.client.admin.listTopics()).flatMap((topic) => topic.partitions)
+    return partitions.every(({ replicas }) => replicas.includes(4) && replicas.includes(5))
+  }, 'some replicas still share a host')
+  await cluster.assertNoRecordLost(TOPIC)
 })

@@ -4,7 +4,6 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createQueue } from '@stratalog/consumer'
-import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
 
 let cluster: ProcessCluster
@@ -15,10 +14,9 @@ before(async () => {
 after(() => cluster[Symbol.asyncDispose]())
 
 /** Runs the CLI, checks its exit status, and returns its output or error. */
-async function cli(line: string, expectedStatus = 0): Promise<string> {
-  const { status, stdout, stderr } = await runCommand(line.split(' '), { bootstrap: cluster.brokers.bootstrap })
-  assert.equal(status, expectedStatus, stderr)
-  return status === 0 ? String(stdout) : stderr
+async function cli(line: string, status = 0): Promise<string> {
+  const { stdout, stderr } = await cluster.run(line.split(' '), { status })
+  return status === 0 ? stdout : stderr
 }
 
 async function retainedDirectories(): Promise<string[]> {
@@ -35,10 +33,7 @@ test('a topic returns with its records, settings and group offsets, also after i
   await admin.commitOffsets('billing', [{ topic: 'orders', partition: 1, offset: 4 }])
   assert.match(await cli('topic delete orders --yes'), /undo it with: stratalog topic undelete orders/)
   assert.match(await cli('topic list --deleted'), /^orders +[0-9a-f]{32} +3 /m)
-  await cluster.until(
-    async () => (await offsets()).length === 0,
-    () => 'the offsets of the deleted topic are visible',
-  )
+  await cluster.until(async () => (await offsets()).length === 0, 'the offsets of the deleted topic are visible')
   assert.match(await cli('topic undelete orders --dry-run'), /can be undeleted/)
   assert.equal(await cli('topic undelete orders'), 'undeleted topic orders with 3 partitions\n')
   await cluster.send('orders', 30)
@@ -60,10 +55,7 @@ test('a topic returns with its records, settings and group offsets, also after i
   await cli('topic purge orders --yes')
   assert.equal(await cli('topic delete restored --permanent --yes'), 'deleted topic restored\n')
   for (const name of ['orders', 'restored']) assert.match(await cli(`topic undelete ${name}`, 3), /no deleted topic/)
-  await cluster.until(
-    async () => (await retainedDirectories()).length === 0,
-    () => 'the purged topic still has directories',
-  )
+  await cluster.until(async () => (await retainedDirectories()).length === 0, 'the purged topic still has directories')
 })
 
 test('a queue returns with its unfinished and delayed jobs, and finished jobs stay finished', async () => {

@@ -19,7 +19,7 @@ let address: string
 before(async () => {
   cluster = await ProcessCluster.start()
   await cluster.waitUntilHealthy()
-  address = cluster.brokers.broker(1).address
+  address = cluster.broker(1).address
 })
 after(() => cluster[Symbol.asyncDispose]())
 

@@ -1,10 +1,8 @@
 /** Runs this checkout's CLI against a cluster, for the compatibility checks between releases. */
-import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
-import { runCommand } from '../run-command.ts'
+import { eventually } from '@stratalog/test-support'
+import { expectCommand } from '../run-command.ts'
 
 const HEALTH_TIMEOUT_MS = 120_000
-const POLL_INTERVAL_MS = 200
 
 export class Cli {
   readonly #bootstrap: string
@@ -15,9 +13,7 @@ export class Cli {
 
   /** Returns the standard output. Fails the test on another exit status. */
   async run(args: readonly string[], input = '', expectedStatus = 0): Promise<string> {
-    const { status, stdout, stderr } = await runCommand(args, { bootstrap: this.#bootstrap, input })
-    assert.equal(status, expectedStatus, `stratalog ${args.join(' ')}\n${stderr}`)
-    return String(stdout)
+    return (await expectCommand(args, { bootstrap: this.#bootstrap, input }, expectedStatus)).stdout
   }
 
   async json<Result>(...args: string[]): Promise<Result> {
@@ -42,13 +38,7 @@ export class Cli {
   }
 
   async awaitHealthy(): Promise<void> {
-    const deadlineMs = performance.now() + HEALTH_TIMEOUT_MS
-    for (;;) {
-      const { status, stdout, stderr } = await runCommand(['cluster', 'health'], { bootstrap: this.#bootstrap })
-      if (status === 0) return
-      assert.ok(performance.now() < deadlineMs, `the cluster is not healthy:\n${stdout}${stderr}`)
-      await delay(POLL_INTERVAL_MS)
-    }
+    await eventually(() => this.run(['cluster', 'health']), HEALTH_TIMEOUT_MS)
   }
 }
 

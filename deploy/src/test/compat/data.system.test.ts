@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { eventually } from '@stratalog/test-support'
-import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
+import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { ARCHIVES, bucketSettings, clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
 
@@ -13,13 +13,8 @@ async function withCluster(
   settings: Record<string, string>,
   use: (cli: Cli) => Promise<void>,
 ): Promise<void> {
-  await using cluster = await DevCluster.start({
-    brokerCount: 3,
-    dataDir,
-    basePort: 0,
-    settings,
-    nodeFlags: () => flags,
-  })
+  await using cluster = await ProcessCluster.plan({ directory: dataDir, settings, nodeFlags: flags })
+  await cluster.deployAll()
   const cli = new Cli(cluster.bootstrap)
   // An archive with a bucket also has tables, whose missing files are a problem for `cluster health`.
   await ('remote.storage.url' in settings ? cli.run(['cluster', 'ready', '--wait', '2m']) : cli.awaitHealthy())

@@ -7,17 +7,11 @@ import { createProducer } from '@stratalog/producer'
 import { isStratalogError } from '@stratalog/proto'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
+import { HOST, ProcessCluster, type Release } from '../cluster/process-cluster.ts'
 import { runCommand } from '../run-command.ts'
 import { clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
-import {
-  buildPreviousRelease,
-  HOST,
-  MixedCluster,
-  missingPreviousRelease,
-  PREVIOUS,
-  type Release,
-} from './mixed-cluster.ts'
+import { buildPreviousRelease, missingPreviousRelease, PREVIOUS } from './previous-release.ts'
 
 const RECORDS_PER_STEP = 5
 const BATCH_RECORDS = 20
@@ -25,9 +19,9 @@ const PACE_MS = 50
 
 /** This release, as a host with two processes. */
 const TWO_PROCESSES: Release = {
-  start: (options) => {
+  start: (options, signal) => {
     const settings = { ...options.settings, 'broker.processes': '2', 'broker.host': `host-${options.brokerId}` }
-    return BrokerProcess.start({ ...options, settings })
+    return BrokerProcess.start({ ...options, settings }, signal)
   },
 }
 
@@ -88,12 +82,15 @@ after(() => checkout[Symbol.dispose]())
 
 test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier feature level`, { skip }, async () => {
   using directory = await extractArchive('0.2.0-stopped.tar.br')
-  await using cluster = await MixedCluster.plan(directory.join('data'), clockFlags(directory))
-  await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))
+  await using cluster = await ProcessCluster.plan({
+    directory: directory.join('data'),
+    nodeFlags: clockFlags(directory),
+  })
+  await cluster.deployAll({ release: previous })
   const cli = new Cli(cluster.bootstrap)
   await cli.awaitHealthy()
-  await assert.rejects(cluster.deploy(3, BrokerProcess), /feature level 2, .* run `stratalog cluster upgrade` first/)
-  await cluster.deploy(3, previous)
+  await assert.rejects(cluster.deploy(3), /feature level 2, .* run `stratalog cluster upgrade` first/)
+  await cluster.deploy(3, { release: previous })
   const newcomer = {
     brokerId: 4,
     dataDir: directory.join('new'),
@@ -101,18 +98,17 @@ test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier featu
     host: HOST,
     port: 0,
   }
-  const joining = BrokerProcess.start({ ...newcomer, settings: { join: cluster.peerAddress } })
+  const joining = BrokerProcess.start({ ...newcomer, settings: { join: cluster.peerAddresses[0]! } })
   await assert.rejects(joining, /run `stratalog cluster upgrade` first/)
   await eventually(() => cli.run(['cluster', 'upgrade']))
-  await cluster.deploy(3, BrokerProcess)
+  await cluster.deploy(3)
   await cli.awaitHealthy()
   await compare(cli, directory.join('expected'))
 })
 
 test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without losing a record`, { skip }, async () => {
-  using directory = new TemporaryDirectory()
-  await using cluster = await MixedCluster.plan(directory.path)
-  await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))
+  await using cluster = await ProcessCluster.plan({})
+  await cluster.deployAll({ release: previous })
   const cli = new Cli(cluster.bootstrap)
   await cli.awaitHealthy()
   await cli.run(['topic', 'create', 'log', '--partitions', '3', '--replication-factor', '3'])
@@ -135,7 +131,7 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
   }
   const roll = async (what: string, release: Release): Promise<void> => {
     for (const brokerId of [1, 2, 3])
-      await verify(`${what} of broker ${brokerId}`, () => cluster.deploy(brokerId, release))
+      await verify(`${what} of broker ${brokerId}`, () => cluster.deploy(brokerId, { release }))
   }
   await verifyQueue(cluster.bootstrap, 'the first start')
   await roll('the upgrade', BrokerProcess)

@@ -3,13 +3,12 @@
  * nothing and keep serving. A sole broker is correct, or reports the damage.
  */
 import assert from 'node:assert/strict'
-import { cpSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import { testRandom, until } from '@stratalog/test-support'
+import { TemporaryDirectory, testRandom, until } from '@stratalog/test-support'
+import { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { Cli } from '../compat/cli.ts'
-import { CopiedCluster } from './copied-cluster.ts'
 import {
   assertAllKindsKnown,
   DAMAGES,
@@ -22,58 +21,83 @@ import {
 import { clientOf, readState, type StoredState, writeFirstState, writeMoreState } from './stored-state.ts'
 
 const TRIAL_TIMEOUT_MS = 240_000
+const SETTINGS = {
+  'retention.check.ms': 100,
+  'log.scrub.interval.ms': 1000,
+  'offsets.topic.partitions': 1,
+  'shutdown.grace.ms': 200,
+}
 /** The kinds of files that hold the only copy of something on a sole broker. It recovers from damage to any other. */
 const IRREPLACEABLE = /^identity|segment|topic id|^(?!store).*directory/
 
 interface Trial {
   readonly kind: string
   readonly damage: Damage
-  readonly cluster: CopiedCluster
+  readonly cluster: InProcessCluster
   readonly expected: StoredState
   /** The errors of the brokers that refused to start. */
   readonly refusals: readonly unknown[]
+  /** The errors with which a broker process would have exited. */
+  readonly fatalErrors: readonly unknown[]
+}
+
+/** Copies the data directories and the bucket. The brokers run in this thread, so they start no write meanwhile. */
+function save({ directory }: InProcessCluster, copy: string): void {
+  cpSync(directory.path, copy, { recursive: true, filter: (path) => !path.endsWith('.tmp') && existsSync(path) })
+}
+
+function restore({ directory }: InProcessCluster, copy: string): void {
+  rmSync(directory.path, { recursive: true })
+  cpSync(copy, directory.path, { recursive: true })
 }
 
 /** Leaves the copies `older`, of running brokers, and `newer`, of stopped ones. Returns the state of `newer`. */
-async function prepare(cluster: CopiedCluster, brokerId: number): Promise<StoredState> {
-  assert.deepEqual(await cluster.start(), [])
+async function prepare(cluster: InProcessCluster, copies: TemporaryDirectory, brokerId: number): Promise<StoredState> {
+  assert.deepEqual(await cluster.open(), [])
   await writeFirstState(cluster.bootstrap)
-  await cluster.stop()
-  assert.deepEqual(await cluster.start(), [])
+  await cluster.close()
+  assert.deepEqual(await cluster.open(), [])
   await writeMoreState(cluster.bootstrap, 'second')
-  cluster.save('older')
+  save(cluster, copies.join('older'))
   await writeMoreState(cluster.bootstrap, 'third')
   await new Cli(cluster.bootstrap).awaitHealthy()
-  await cluster.stop()
-  cluster.save('newer')
+  await cluster.close()
+  save(cluster, copies.join('newer'))
   // As after a crash.
-  cpSync(join(cluster.dataDir(brokerId, 'older'), 'broker.pid'), join(cluster.dataDir(brokerId, 'newer'), 'broker.pid'))
-  for (const copy of ['older', 'newer']) assertAllKindsKnown(cluster.dataDir(brokerId, copy))
-  assert.deepEqual(await cluster.start(), [])
+  const name = `broker-${brokerId}`
+  cpSync(copies.join('older', name, 'broker.pid'), copies.join('newer', name, 'broker.pid'))
+  for (const copy of ['older', 'newer']) assertAllKindsKnown(copies.join(copy, name))
+  assert.deepEqual(await cluster.open(), [])
   const expected = await readState(cluster.bootstrap)
-  await cluster.stop()
+  await cluster.close()
   return expected
 }
 
 async function runTrials(t: TestContext, brokerCount: number, check: (trial: Trial) => Promise<string>): Promise<void> {
-  await using cluster = await CopiedCluster.create(brokerCount)
-  const expected = await prepare(cluster, brokerCount)
-  const [live, newer, older] = ['live', 'newer', 'older'].map((copy) => cluster.dataDir(brokerCount, copy)) as [
-    string,
-    string,
-    string,
-  ]
+  const fatalErrors: unknown[] = []
+  const onFatal = (error: unknown): void => void fatalErrors.push(error)
+  using copies = new TemporaryDirectory()
+  await using cluster = await InProcessCluster.plan({
+    brokerCount,
+    hasBucket: true,
+    settingsOf: () => SETTINGS,
+    dependenciesOf: () => ({ onFatal, failStop: onFatal }),
+  })
+  const expected = await prepare(cluster, copies, brokerCount)
+  const name = `broker-${brokerCount}`
+  const [live, newer, older] = [cluster.directory.join(name), copies.join('newer', name), copies.join('older', name)]
   for (const kind of Object.keys(FILE_KINDS)) {
     const path = fileOfKind(kind, newer, older)
     for (const damage of DAMAGES.filter((each) => isApplicable(each, path, newer, older))) {
       const fraction = testRandom(`${kind} ${damage}`).fraction()
       await t.test(`${kind} ${damage}`, { timeout: TRIAL_TIMEOUT_MS }, async (trial) => {
-        await cluster.stop()
-        cluster.restore('newer')
+        await cluster.close()
+        restore(cluster, copies.join('newer'))
+        fatalErrors.length = 0
         inflict(damage, path, live, older, fraction)
-        const outcome = await check({ kind, damage, cluster, expected, refusals: await cluster.start() })
+        const outcome = await check({ kind, damage, cluster, expected, refusals: await cluster.open(), fatalErrors })
         trial.diagnostic(`${path} at ${fraction.toFixed(3)}: ${outcome}`)
-        await cluster.stop()
+        await cluster.close()
         assertAllKindsKnown(live)
       })
     }
@@ -87,8 +111,8 @@ function reportOf(error: unknown): string {
   return `${code}: ${message}`
 }
 
-async function checkSoleBroker({ kind, cluster, expected, refusals }: Trial): Promise<string> {
-  const reports = [...refusals, ...cluster.fatalErrors].map(reportOf)
+async function checkSoleBroker({ kind, cluster, expected, refusals, fatalErrors }: Trial): Promise<string> {
+  const reports = [...refusals, ...fatalErrors].map(reportOf)
   if (reports.length === 0) {
     await using client = clientOf(cluster.bootstrap)
     const problems = async (): Promise<string[]> => [...(await client.admin.describeCluster()).problems]
@@ -107,16 +131,16 @@ async function checkSoleBroker({ kind, cluster, expected, refusals }: Trial): Pr
   return reports.join('; ')
 }
 
-async function checkCluster({ kind, damage, cluster, expected, refusals }: Trial): Promise<string> {
+async function checkCluster({ kind, damage, cluster, expected, refusals, fatalErrors }: Trial): Promise<string> {
   const { bootstrap } = cluster
   // A broker does not touch a directory that claims to be another's.
   const mayNeedOperator = kind === 'identity' || (kind.endsWith('topic id') && damage === 'corrupted')
   if (!mayNeedOperator) assert.deepEqual(refusals, [])
-  assert.deepEqual(cluster.fatalErrors, [])
+  assert.deepEqual(fatalErrors, [])
   if (!mayNeedOperator) await leadEverything(bootstrap, 3)
   assert.deepEqual(await readState(bootstrap), expected)
   await new Cli(bootstrap).run(['produce', 'orders'], 'still serving\n')
-  assert.deepEqual(cluster.fatalErrors, [])
+  assert.deepEqual(fatalErrors, [])
   return refusals.map(reportOf)[0] ?? 'correct'
 }
 

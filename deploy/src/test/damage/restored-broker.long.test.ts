@@ -9,7 +9,7 @@ import { runCommand } from '../run-command.ts'
 
 /** Copies the data directory of a running broker at one instant, as a disk snapshot does. */
 function takeSnapshot(cluster: ProcessCluster, brokerId: number): string {
-  const { pid } = cluster.brokers.broker(brokerId)
+  const { pid } = cluster.broker(brokerId)
   const snapshot = join(cluster.path, 'snapshot')
   process.kill(pid, 'SIGSTOP')
   try {
@@ -33,27 +33,27 @@ function corruptStore(dataDir: string, topic: string): void {
 for (const hasRestarted of [true, false]) {
   test(`one broker of three is restored from a snapshot of ${hasRestarted ? 'an earlier' : 'its last'} run`, async () => {
     await using cluster = await ProcessCluster.start()
-    const { brokers, client } = cluster
+    const { client } = cluster
     await cluster.createTopic('orders')
     await cluster.send('orders', 100)
     const snapshot = takeSnapshot(cluster, 3)
     if (hasRestarted) {
-      await brokers.broker(3).stop()
-      await brokers.restart(3)
+      await cluster.broker(3).stop()
+      await cluster.restart(3)
     }
     await cluster.createTopic('later')
     await cluster.whileSending('orders', async () => {
       await cluster.send('orders', 100)
       await cluster.waitForPreferredLeaders()
-      await brokers.broker(3).kill()
+      await cluster.broker(3).kill()
       rmSync(cluster.dataDir(3), { recursive: true })
       cpSync(snapshot, cluster.dataDir(3), { recursive: true })
       await cluster.send('orders', 100)
-      await brokers.restart(3)
+      await cluster.restart(3)
       await cluster.waitForPreferredLeaders()
     })
     // The restored broker leads a partition, and is now needed for every majority.
-    await brokers.broker(1).kill()
+    await cluster.broker(1).kill()
     await cluster.send('orders', 30)
     await cluster.assertNoRecordLost('orders')
     assert.equal((await client.admin.describeTopics(['later'])).length, 1)
@@ -62,31 +62,29 @@ for (const hasRestarted of [true, false]) {
 
 test('the logs of a broker with a corrupt store are used by a recovery', async () => {
   await using cluster = await ProcessCluster.start()
-  const { brokers } = cluster
   await cluster.createTopic('orders')
   await cluster.send('orders', 100)
   await cluster.waitUntilReplicated()
-  await Promise.all(brokers.brokers.map((broker) => broker.kill()))
+  await Promise.all(cluster.brokers.map((broker) => broker.kill()))
   corruptStore(cluster.dataDir(3), 'orders')
   const verified = await runCommand(['backup', 'verify', cluster.dataDir(3)])
   assert.equal(verified.status, 6)
   assert.match(`${verified.stdout}${verified.stderr}`, /the key-value store is corrupt/)
-  const settings = [`peer.listen=${brokers.peerAddresses[2]}`, `listen=${brokers.broker(3).address}`]
+  const settings = [`peer.listen=${cluster.peerAddresses[2]}`, `listen=${cluster.broker(3).address}`]
   const options = ['--data', cluster.dataDir(3), ...settings.flatMap((each) => ['--set', each]), '--yes']
   const recovered = await runCommand(['cluster', 'recover', ...options])
   assert.equal(recovered.status, 0, `${recovered.stdout}${recovered.stderr}`)
-  await brokers.restart(3)
+  await cluster.restart(3)
   await cluster.assertNoRecordLost('orders')
 })
 
 test('a sole broker without its metadata log refuses to start, and its records can be saved', async () => {
   await using cluster = await ProcessCluster.start(1)
-  const { brokers } = cluster
-  const cli = new Cli(brokers.bootstrap)
+  const cli = new Cli(cluster.bootstrap)
   await cli.run(['topic', 'create', 'orders'])
   await cli.run(['produce', 'orders'], 'kept\n')
-  await brokers.broker(1).stop()
+  await cluster.broker(1).stop()
   rmSync(join(cluster.dataDir(1), 'metadata'), { recursive: true })
-  await assert.rejects(brokers.restart(1), { code: 'DATA_DIRECTORY_CORRUPT', hint: /stratalog replay TOPIC --data/ })
+  await assert.rejects(cluster.restart(1), { code: 'DATA_DIRECTORY_CORRUPT', hint: /stratalog replay TOPIC --data/ })
   assert.match(await cli.run(['replay', 'orders', '--data', cluster.dataDir(1)]), /kept/)
 })

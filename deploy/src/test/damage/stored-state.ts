@@ -2,7 +2,7 @@
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { Cli } from '../compat/cli.ts'
-import { TIERED } from '../tiering/tiered-cluster.ts'
+import { TIERED } from '../tiering/tiering-fixture.ts'
 
 const SEGMENT_BYTES = 1024 * 1024
 

@@ -122,7 +122,7 @@ async function check(start: (addresses: readonly string[]) => Worker): Promise<v
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic('orders', 6)
   await cluster.waitUntilHealthy()
-  const { brokers } = cluster.brokers
+  const { brokers } = cluster
   const worker = start(brokers.map(({ address }) => address))
   const reads = (count: number) =>
     cluster.until(
@@ -137,7 +137,7 @@ async function check(start: (addresses: readonly string[]) => Worker): Promise<v
     await cluster.until(
       async () =>
         (await cluster.client.admin.produceRecords({ topic: 'orders', records: [record] }))[0]!.error === null,
-      () => 'a record was not taken',
+      'a record was not taken',
     )
   }
   await reads(ORDER_COUNT + records.length)

@@ -8,9 +8,8 @@ import { ShareGroupHeartbeat } from '@stratalog/kafka'
 import { createProducer } from '@stratalog/producer'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { findOmissions } from '../../kafka-import/import-checks.ts'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { connectToCoordinator, startBackupCluster } from '../backup/backup-fixture.ts'
 import { startCommand, waitForOutput } from '../command-process.ts'
-import { runCommand } from '../run-command.ts'
 import { RegistryProxy } from '../schema-commands/fixtures.ts'
 
 const COMPACTED = {
@@ -22,15 +21,14 @@ const COMPACTED = {
 
 async function start(hasBucket = false) {
   const directory = new TemporaryDirectory()
-  const kafka = await BackupTestCluster.start(1, { 'topic.defaults.retention.ms': 3_600_000_000 })
-  const target = await BackupTestCluster.start(1, hasBucket ? { 'remote.storage.url': `file://${directory.path}` } : {})
+  const kafka = await startBackupCluster(1, { 'topic.defaults.retention.ms': 3_600_000_000 })
+  const target = await startBackupCluster(1, hasBucket ? { 'remote.storage.url': `file://${directory.path}` } : {})
   const site = {
     kafka,
     target,
     async run(flags: string, expectedStatus = 0): Promise<string> {
       const args = ['import', '--from', kafka.bootstrap, '--stage', directory.path, ...flags.split(' ').filter(Boolean)]
-      const { status, stdout, stderr } = await runCommand(args, { bootstrap: target.bootstrap })
-      assert.equal(status, expectedStatus, stderr)
+      const { stdout, stderr } = await target.run(args, { status: expectedStatus })
       return `${stdout}${stderr}`
     },
     /** Runs `--follow` until it has caught up, and kills it. */
@@ -102,8 +100,8 @@ suite('import', { concurrency: 2 }, () => {
       assert.deepEqual(await target.admin.security.listAcls({}), await admin.security.listAcls({}))
       assert.equal((await target.schemas.schema(id)).schema, '"string"')
       await site.target.producer.send({ topic: 'orders', value: 'new' })
-      await site.target.run('group', 'seek', 'billing', '--topic', 'orders', '--to', 'earliest', '--yes')
-      await site.target.run('acl', 'remove', '--user', 'ann', '--topic', 'orders', '--operation', 'read', '--yes')
+      await site.target.run(['group', 'seek', 'billing', '--topic', 'orders', '--to', 'earliest', '--yes'])
+      await site.target.run(['acl', 'remove', '--user', 'ann', '--topic', 'orders', '--operation', 'read', '--yes'])
       await eventually(async () => assert.doesNotMatch(await site.run('--finish'), /again later/))
       assert.equal((await target.admin.fetchOffsets('billing'))[0]!.offset, 3)
       assert.deepEqual(await target.admin.security.listAcls({}), [])
@@ -142,7 +140,7 @@ suite('import', { concurrency: 2 }, () => {
         : undefined
     const withSchemas = `--from-registry ${registry.url}`
     assert.match(await site.run(withSchemas, 6), /these schemas cannot be copied: jobs-value.*--allow-incomplete/s)
-    using coordinator = await site.kafka.connectKafkaCoordinator('workers')
+    using coordinator = await connectToCoordinator(site.kafka, 'workers')
     await eventually(async () => {
       for (const memberEpoch of [0, -1]) {
         const request = { groupId: 'workers', memberId: 'member', memberEpoch, subscribedTopicNames: ['jobs'] }

@@ -7,8 +7,7 @@ import { stampBatch } from '@stratalog/proto/records'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { KafkaCluster } from '../../kafka-import/kafka-cluster.ts'
 import { PartitionReader } from '../../kafka-import/partition-reader.ts'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
-import { runCommand } from '../run-command.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
 import { KafkaProxy } from './kafka-proxy.ts'
 
 const OLDER_VERSIONS = {
@@ -17,7 +16,7 @@ const OLDER_VERSIONS = {
 }
 
 async function start(stack: AsyncDisposableStack, topics = ['orders'], configs = {}) {
-  const [source, target] = [stack.use(await BackupTestCluster.start(1)), stack.use(await BackupTestCluster.start(1))]
+  const [source, target] = [stack.use(await startBackupCluster(1)), stack.use(await startBackupCluster(1))]
   const [proxy, stage] = [stack.use(await KafkaProxy.start(source.bootstrap)), stack.use(new TemporaryDirectory())]
   for (const topic of topics) {
     await source.client.admin.createTopic({ name: topic, partitionCount: 1, configs })
@@ -26,8 +25,7 @@ async function start(stack: AsyncDisposableStack, topics = ['orders'], configs =
   await source.client.admin.commitOffsets('billing', [{ topic: 'orders', partition: 0, offset: 2 }])
   const run = async (flags: string, expectedStatus = 0): Promise<string> => {
     const args = ['import', '--from', proxy.address, '--stage', stage.path, ...flags.split(' ').filter(Boolean)]
-    const { status, stdout, stderr } = await runCommand(args, { bootstrap: target.bootstrap })
-    assert.equal(status, expectedStatus, stderr)
+    const { stdout, stderr } = await target.run(args, { status: expectedStatus })
     return `${stdout}${stderr}`
   }
   return { source, target, proxy, run }

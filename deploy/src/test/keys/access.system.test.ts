@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient, createKeyStore } from '@stratalog/producer'
 import { TemporaryDirectory } from '@stratalog/test-support'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
 import { current, historyOf, INDEXED, replace } from './key-fixture.ts'
 
 test('revoked permissions and a removed user take effect on an open stream', async () => {
@@ -37,9 +37,9 @@ test('revoked permissions and a removed user take effect on an open stream', asy
 })
 
 test('reads and appends count towards quotas', async () => {
-  await using site = await BackupTestCluster.start()
+  await using site = await startBackupCluster()
   await site.client.admin.createTopic({ name: 't', configs: INDEXED })
-  await site.run('quota', 'set', '--client-defaults', '--producer-byte-rate', '1KiB', '--consumer-byte-rate', '1KiB')
+  await site.run(['quota', 'set', '--client-defaults', '--producer-byte-rate', '1KiB', '--consumer-byte-rate', '1KiB'])
   const store = createKeyStore(site.client)
   assert.equal(await replace(store, 't', 'k', 'x'.repeat(500_000)), await current(store, 't', 'k'))
   await assert.rejects(store.get('t', 'k', { timeoutMs: 1000 }), { code: 'THROTTLING_QUOTA_EXCEEDED' })
@@ -49,7 +49,7 @@ test('reads and appends count towards quotas', async () => {
 })
 
 test('concurrent reads of more than the fetch memory all complete', async () => {
-  await using site = await BackupTestCluster.start(1, { 'limits.fetch.outstanding.bytes': 8 * 2 ** 20 })
+  await using site = await startBackupCluster(1, { 'limits.fetch.outstanding.bytes': 8 * 2 ** 20 })
   await site.client.admin.createTopic({ name: 't', configs: INDEXED })
   const store = createKeyStore(site.client)
   await replace(store, 't', 'k', 'x'.repeat(500_000))

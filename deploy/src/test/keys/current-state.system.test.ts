@@ -4,11 +4,11 @@ import { after, test } from 'node:test'
 import { createClient, jsonSerde, SILENT_LOGGER, STRING_SERDE } from '@stratalog/client'
 import { createKeyStore, createProducer } from '@stratalog/producer'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
 import { runCommand } from '../run-command.ts'
 import { INDEXED } from './key-fixture.ts'
 
-const site = await BackupTestCluster.start()
+const site = await startBackupCluster()
 const codes: string[] = []
 const logger = { ...SILENT_LOGGER, warn: (details: object) => void codes.push((details as { code: string }).code) }
 const client = createClient({ bootstrap: site.bootstrap, logger })
@@ -82,11 +82,11 @@ test('a history that another replica has compacted says so', async () => {
     await store.append('states', 'filler', [{ value: 0 }])
     return (await Array.fromAsync(store.history('states', 'ann', { onIncomplete: 'ignore' }))).length === 1
   }, 'compaction')
-  await site.run('topic', 'alter', 'states', '--set', 'cleanup.policy=delete', '--set', 'retention.ms=-1')
+  await site.run(['topic', 'alter', 'states', '--set', 'cleanup.policy=delete', '--set', 'retention.ms=-1'])
   using backup = new TemporaryDirectory()
-  await site.run('backup', backup.path, '--topic', 'states')
-  await site.run('topic', 'delete', 'states', '--yes')
-  await site.run('restore', backup.path, '--topic', 'states')
+  await site.run(['backup', backup.path, '--topic', 'states'])
+  await site.run(['topic', 'delete', 'states', '--yes'])
+  await site.run(['restore', backup.path, '--topic', 'states'])
   await assert.rejects(Array.fromAsync(store.history('states', 'ann', { onIncomplete: 'fail' })), {
     code: 'OFFSET_OUT_OF_RANGE',
   })
@@ -103,8 +103,8 @@ test('a history that retention has cut says so', async () => {
   for (const options of [{ fromVersion: second!.version }, { onIncomplete: 'ignore' }, { onIncomplete: 'warn' }])
     await read(options)
   assert.deepEqual(codes, ['HISTORY_INCOMPLETE'])
-  await site.run('key', 'history', 'events', 'ann', '--allow-incomplete')
-  await assert.rejects(site.run('key', 'history', 'events', 'ann'), /OFFSET_OUT_OF_RANGE/)
+  await site.run(['key', 'history', 'events', 'ann', '--allow-incomplete'])
+  await assert.rejects(site.run(['key', 'history', 'events', 'ann']), /OFFSET_OUT_OF_RANGE/)
   const url = `http://${site.bootstrap}/v1/topics/events/key/history?key=ann`
   assert.deepEqual([(await fetch(url)).ok, (await fetch(`${url}&allowIncomplete=true`)).ok], [false, true])
 })

@@ -6,8 +6,8 @@ import { suite, test } from 'node:test'
 import { createKeyStore } from '@stratalog/producer'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
 import kafkajs from 'kafkajs'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
-import { TieredCluster } from '../tiering/tiered-cluster.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
+import { createTiered, startTiered, waitUntilOffloaded } from '../tiering/tiering-fixture.ts'
 import { conflictAt, current, historyOf, INDEXED, replace } from './key-fixture.ts'
 
 const RETAINED = { onIncomplete: 'ignore' } as const
@@ -20,7 +20,7 @@ const COMPACTED = {
 }
 
 async function start(configs = {}, brokerCount = 1) {
-  const site = await BackupTestCluster.start(brokerCount)
+  const site = await startBackupCluster(brokerCount)
   await site.client.admin.createTopic({ name: 't', partitionCount: 1, configs: { ...INDEXED, ...configs } })
   const broker = site.brokers[0]!
   return Object.assign(site, {
@@ -97,7 +97,7 @@ suite('keys', { concurrency: true }, () => {
     await replace(store, 't', 'k', 'old')
     await client.admin.deleteTopic('t')
     await assert.rejects(store.get('t', 'k'), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
-    await site.run('topic', 'undelete', 't')
+    await site.run(['topic', 'undelete', 't'])
     assert.equal(await current(store, 't', 'k'), '0 old')
     await client.admin.deleteTopic('t', { permanent: true })
     await client.admin.createTopic({ name: 't', partitionCount: 3, configs: INDEXED })
@@ -113,12 +113,12 @@ suite('keys', { concurrency: true }, () => {
     using directory = new TemporaryDirectory()
     await using site = await start()
     const written = [await replace(site.store, 't', 'k', 'a')]
-    await site.run('backup', directory.path)
+    await site.run(['backup', directory.path])
     await site.restart()
     written.push(await replace(site.store, 't', 'k', 'b'))
-    await site.run('backup', directory.path)
-    await using target = await BackupTestCluster.start()
-    await target.run('restore', directory.path)
+    await site.run(['backup', directory.path])
+    await using target = await startBackupCluster()
+    await target.run(['restore', directory.path])
     const store = createKeyStore(target.client)
     written.push(await replace(store, 't', 'k', 'c'))
     assert.deepEqual(await historyOf(store, 't', 'k'), written)
@@ -156,27 +156,27 @@ suite('keys', { concurrency: true }, () => {
     }
     for (const to of ['2,3', '1', '1,2,3']) {
       written.push(await replace(store, 't', 'k', `before the move to ${to}`))
-      await site.run('partition', 'move', 't', '0', '--to', to, '--wait')
+      await site.run(['partition', 'move', 't', '0', '--to', to, '--wait'])
     }
     await site.broker.stop()
     await replace(store, 't', 'k', 'lost')
     await Promise.all(brokers.slice(1).map((broker) => broker.close({ timeoutMs: 0 })))
     const listeners = ['--set', 'listen=127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
-    await site.run('cluster', 'recover', '--lost', '2,3', '--yes', '--data', site.broker.dataDir, ...listeners)
+    await site.run(['cluster', 'recover', '--lost', '2,3', '--yes', '--data', site.broker.dataDir, ...listeners])
     await site.broker.restart()
     written.push(await replace(store, 't', 'k', 'recovered'))
     assert.deepEqual(await historyOf(store, 't', 'k'), written)
   })
 
   test('are read from the bucket, also in a fork', async () => {
-    await using cluster = await TieredCluster.start()
+    await using cluster = await startTiered()
     const store = createKeyStore(cluster.client)
-    await cluster.createTopic('t')
+    await createTiered(cluster, 't')
     await cluster.producer.send({ topic: 't', key: 'k', value: 'cold' })
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     await cluster.client.admin.alterTopicConfig('t', { set: INDEXED })
     const written = ['0 cold', await replace(store, 't', 'k', 'later')]
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     await cluster.client.admin.forkTopic({ source: 't', name: 'fork' })
     assert.deepEqual(await historyOf(store, 'fork', 'k'), written)
     await cluster.restart()

@@ -4,15 +4,16 @@ import { after, before, test } from 'node:test'
 import { avro, createKeyStore, type KeyStore } from '@stratalog/producer'
 import { KeysService, ProduceService, partitionForKey } from '@stratalog/proto'
 import kafkajs from 'kafkajs'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { conflictAt, current, historyOf, INDEXED, replace } from './key-fixture.ts'
 
-let site: BackupTestCluster
+let site: InProcessCluster
 let store: KeyStore
 let topicCount = 0
 
 before(async () => {
-  site = await BackupTestCluster.start()
+  site = await startBackupCluster()
   store = createKeyStore(site.client)
 })
 after(() => site[Symbol.asyncDispose]())
@@ -239,7 +240,7 @@ test('close waits for appends, and signals and timeouts end calls that cannot co
   assert.equal(version, 0)
   await assert.rejects(closing.get(topic, 'k'), { code: 'CLIENT_CLOSED' })
 
-  await using stopped = await BackupTestCluster.start()
+  await using stopped = await startBackupCluster()
   await stopped.client.admin.createTopic({ name: topic, configs: INDEXED })
   const stuck = createKeyStore(stopped.client)
   await replace(stuck, topic, 'k', 'x')

@@ -5,7 +5,7 @@ import { createClient, jsonSerde, type OffsetResult, SILENT_LOGGER, STRING_SERDE
 import { createConsumer, type KeyWatch, watch } from '@stratalog/consumer'
 import { createProducer, type Transaction } from '@stratalog/producer'
 import { eventually, scaled, testRandom, until } from '@stratalog/test-support'
-import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { startBackupCluster } from '../backup/backup-fixture.ts'
 import { createPartitions } from '../kafka-partitions.ts'
 
 const COMPACTED = {
@@ -18,7 +18,7 @@ const COMPACTED = {
 const TEXT = { valueSerde: STRING_SERDE }
 
 async function start(partitionCount = 1) {
-  const site = await BackupTestCluster.start()
+  const site = await startBackupCluster()
   const codes: string[] = []
   const logger = { ...SILENT_LOGGER, warn: (details: object) => void codes.push((details as { code: string }).code) }
   const reader = createClient({ bootstrap: site.bootstrap, logger })

@@ -3,18 +3,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
 import { completes, eventually, NEVER_MS } from '@stratalog/test-support'
-import { SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites } from './site-fixture.ts'
 
 for (const count of [1, 3]) {
   test(`writes, expiry and controlled shutdown need no standby, with sites of ${count}`, async () => {
-    await using cluster = await SiteCluster.start({
-      brokerCounts: { A: count, B: count },
+    await using cluster = await startSites({
+      brokerCount: count,
+      standbyCount: count,
       settingsOf: () => ({ 'retention.check.ms': 100 }),
     })
     const { admin } = cluster.client
     const configs = { 'retention.ms': '1', 'segment.ms': '1', 'min.insync.replicas': String(count) }
     await admin.createTopic({ name: 'orders', partitionCount: 1, configs })
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     const writeAndExpire = async (): Promise<number> => {
       await using producer = createProducer(cluster.client)
       const { offset } = await producer.send({ topic: 'orders', value: 'x' })

@@ -6,12 +6,13 @@ import { basicAuthHeader } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
-import { type Site, SiteCluster } from './site-cluster.ts'
+import type { Site } from '../cluster/in-process-cluster.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 const password = 'a password for tests'
 const directory = new TemporaryDirectory()
 writeFileSync(directory.join('password'), password)
-const cluster = await SiteCluster.start({
+const cluster = await startSites({
   client: { auth: { user: 'admin', password } },
   settingsOf: (brokerId) => ({
     auth: 'required',
@@ -41,7 +42,7 @@ test('a read in the standby site counts towards quotas, and ends when its permis
   await admin.security.setPassword('shop', password)
   await admin.security.createAcls([acl])
   await admin.security.setQuotas({ user: 'shop' }, { set: { consumer_byte_rate: 100_000 } })
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await using client = connect('shop', 'A')
   await using consumer = createConsumer(client, { rack: 'rack-2' })
   const records = (await consumer.assign({ topics: ['orders'], from: 'earliest' }))[Symbol.asyncIterator]()
@@ -58,7 +59,7 @@ test('a standby broker checks who may see and switch sites, and the change histo
   await using shop = connect('shop', 'B')
   await assert.rejects(shop.admin.sites.describe(), { code: 'CLUSTER_AUTHORIZATION_FAILED' })
   await assert.rejects(shop.admin.sites.switch('B'), { code: 'CLUSTER_AUTHORIZATION_FAILED' })
-  await cluster.switchTo('B')
+  await switchTo(cluster, 'B')
   await eventually(async () => {
     assert.match(await get('B', '/v1/cluster/changes'), /"user":"[^"]*admin","text":"The switch to site B/)
   })
@@ -66,7 +67,7 @@ test('a standby broker checks who may see and switch sites, and the change histo
 
 test('a standby broker with stale metadata still describes the sites', async () => {
   await admin.alterBrokerConfig(null, { set: { 'metadata.max.staleness.ms': '5000' } })
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await using connected = connect('admin', 'A')
   // This makes the standby broker apply the change.
   await connected.admin.sites.describe()

@@ -7,11 +7,12 @@ import { clusterSource, createConsumer } from '@stratalog/consumer'
 import { ApiVersions, Fetch, FindCoordinator, Metadata } from '@stratalog/kafka'
 import { createProducer } from '@stratalog/producer'
 import { eventually, until } from '@stratalog/test-support'
-import { type Site, SiteCluster } from './site-cluster.ts'
+import type { Site } from '../cluster/in-process-cluster.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 const networks: CuttablePeerNetwork[] = []
 let isCut = false
-const cluster = await SiteCluster.start({
+const cluster = await startSites({
   settingsOf: (brokerId) => ({ 'broker.rack': brokerId === 1 ? 'a' : 'b' }),
   dependenciesOf: () => ({
     aroundNetwork: (network) => {
@@ -23,7 +24,7 @@ const cluster = await SiteCluster.start({
 after(() => cluster[Symbol.asyncDispose]())
 await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 1 })
 await createProducer(cluster.client).send({ topic: 'orders', value: 'first' })
-await cluster.caughtUp()
+await caughtUp(cluster)
 
 function setCut(value: boolean): void {
   isCut = value
@@ -81,7 +82,7 @@ test('a client prefers the active site if it lists it', async () => {
 
 test('clients leave a standby broker that is cut off', async (t) => {
   await cluster.client.groups.findCoordinator('group', {})
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   setCut(true)
   t.after(() => setCut(false))
   const uses: ((client: Client) => Promise<unknown>)[] = [
@@ -107,7 +108,7 @@ test('clients leave a standby broker that is cut off', async (t) => {
 test('a producer and a group member follow a cut link, a switch and a promotion', async () => {
   await using client = clientOf('B', 'A')
   await client.admin.createTopic({ name: 'followed', partitionCount: 1 })
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   const producer = createProducer(client)
   const consumer = createConsumer(client, { rack: 'b' })
   const subscription = await consumer.subscribe({ group: 'group', topics: ['followed'], from: 'earliest' })
@@ -125,10 +126,10 @@ test('a producer and a group member follow a cut link, a switch and a promotion'
   setCut(true)
   await roundTrip('while the link is cut')
   setCut(false)
-  await cluster.caughtUp()
-  await cluster.switchTo('B')
+  await caughtUp(cluster)
+  await switchTo(cluster, 'B')
   await roundTrip('after the switch')
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await cluster.stop('B')
   await cluster.run(['site', 'promote', 'A', '--yes'], { site: 'A' })
   await roundTrip('after the promotion')

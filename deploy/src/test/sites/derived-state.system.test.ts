@@ -7,24 +7,22 @@ import { pathToFileURL } from 'node:url'
 import { runTableWriter } from '@stratalog/consumer'
 import { createKeyStore } from '@stratalog/producer'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
-import { BACKUP_SETTINGS, BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { BACKUP_SETTINGS } from '../backup/backup-fixture.ts'
 import { History } from '../backup/history.ts'
 import { openTransaction } from '../backup/topic-steps.ts'
 import { idsAt } from '../table-commands/table-fixture.ts'
-import { TIERED } from '../tiering/tiered-cluster.ts'
-import { SiteCluster } from './site-cluster.ts'
+import { TIERED } from '../tiering/tiering-fixture.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 const directory = new TemporaryDirectory()
 const settings = { ...BACKUP_SETTINGS, 'remote.storage.url': pathToFileURL(directory.join('bucket')).href }
-const sites = await SiteCluster.start({ settingsOf: () => settings })
+const cluster = await startSites({ settingsOf: () => settings })
 // These clients run through all tests.
-const cluster = new BackupTestCluster(sites.brokers)
 const { client, producer } = cluster
 const { admin } = client
 const keys = createKeyStore(client)
 after(async () => {
-  await client.close()
-  await sites[Symbol.asyncDispose]()
+  await cluster[Symbol.asyncDispose]()
   directory[Symbol.dispose]()
 })
 
@@ -61,20 +59,20 @@ test('the standby follows topics that are offloaded, forked, grown, expired and 
   await create('tiered', TIERED)
   for (const name of ['grown', 'expired', 'recreated', 'purged', 'undeleted']) await create(name)
   await writeAndCheck()
-  await sites.caughtUp()
-  await sites.stop('B')
-  const { dataDir } = sites.brokers[1]!
+  await caughtUp(cluster)
+  await cluster.stop('B')
+  const { dataDir } = cluster.brokers[1]!
   assert.ok(existsSync(join(dataDir, 'topics', 'purged-0')))
 
   await writeAndCheck()
-  await cluster.run('topic', 'fork', 'tiered', 'fork')
+  await cluster.run(['topic', 'fork', 'tiered', 'fork'])
   written.set('fork', [...written.get('tiered')!])
-  await cluster.run('topic', 'add-partitions', 'grown', '--partitions', '2')
+  await cluster.run(['topic', 'add-partitions', 'grown', '--partitions', '2'])
   await admin.alterTopicConfig('expired', { set: { 'retention.ms': '1', 'segment.ms': '1' } })
   await eventually(async () => assert.deepEqual(await cluster.records('expired'), []))
   await admin.alterTopicConfig('expired', { unset: ['retention.ms', 'segment.ms'] })
   written.set('expired', [])
-  for (const name of ['recreated', 'purged']) await cluster.run('topic', 'delete', name, '--permanent', '--yes')
+  for (const name of ['recreated', 'purged']) await cluster.run(['topic', 'delete', name, '--permanent', '--yes'])
   written.delete('purged')
   await create('recreated')
   await eventually(async () => {
@@ -82,34 +80,34 @@ test('the standby follows topics that are offloaded, forked, grown, expired and 
     assert.ok(partition!.tiers!.localStartOffset >= 2)
   })
 
-  await sites.restart('B')
-  await sites.caughtUp()
+  await cluster.restart('B')
+  await caughtUp(cluster)
   await until(() => !existsSync(join(dataDir, 'topics', 'purged-0')), 'the standby replica is deleted')
 })
 
 test('a standby whose data directory is replaced by an older snapshot catches up', async () => {
-  const { dataDir } = sites.brokers[1]!
-  await sites.stop('B')
+  const { dataDir } = cluster.brokers[1]!
+  await cluster.stop('B')
   cpSync(dataDir, directory.join('snapshot'), { recursive: true })
-  await sites.restart('B')
+  await cluster.restart('B')
   await writeAndCheck()
-  await sites.caughtUp()
-  await sites.stop('B')
+  await caughtUp(cluster)
+  await cluster.stop('B')
   rmSync(dataDir, { recursive: true })
   cpSync(directory.join('snapshot'), dataDir, { recursive: true })
-  await sites.restart('B')
+  await cluster.restart('B')
   await writeAndCheck()
-  await sites.caughtUp()
+  await caughtUp(cluster)
 })
 
 test('a switch keeps all of it, an open transaction and a deleted topic', async () => {
   await admin.createTopic({ name: 'ledger', partitionCount: 1 })
   const end = await openTransaction(new History(cluster, 1), 'ledger')
-  await cluster.run('topic', 'delete', 'undeleted', '--yes')
-  await sites.switchTo('B')
+  await cluster.run(['topic', 'delete', 'undeleted', '--yes'])
+  await switchTo(cluster, 'B')
   await end(true)
   await eventually(async () => assert.equal((await cluster.records('ledger')).length, 2))
-  await cluster.run('topic', 'undelete', 'undeleted')
+  await cluster.run(['topic', 'undelete', 'undeleted'])
   await eventually(async () => {
     const partitions = await admin.describePartitions({ includeInternal: true })
     for (const { topic, leaderId, replicas } of partitions) assert.deepEqual([leaderId, replicas.length], [2, 1], topic)
@@ -118,9 +116,9 @@ test('a switch keeps all of it, an open transaction and a deleted topic', async 
 })
 
 test('a promotion keeps all of it', async () => {
-  await sites.caughtUp()
-  await sites.stop('B')
-  await sites.run(['site', 'promote', 'A', '--yes'], { site: 'A' })
+  await caughtUp(cluster)
+  await cluster.stop('B')
+  await cluster.run(['site', 'promote', 'A', '--yes'], { site: 'A' })
   await writeAndCheck()
-  await cluster.run('bucket', 'verify', settings['remote.storage.url'])
+  await cluster.run(['bucket', 'verify', settings['remote.storage.url']])
 })

@@ -4,15 +4,15 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { createClient } from '@stratalog/client'
 import { eventually, temporaryDirectory } from '@stratalog/test-support'
-import { SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 const RETENTION = 'topic.defaults.retention.ms'
 
 test('the longest retention applies in both sites, until the last file that has it changes', async () => {
   const retentions = [-1, 3000]
-  await using cluster = await SiteCluster.start({ settingsOf: (id) => ({ [RETENTION]: retentions[id - 1]! }) })
+  await using cluster = await startSites({ settingsOf: (id) => ({ [RETENTION]: retentions[id - 1]! }) })
   await cluster.client.admin.createTopic({ name: 'ledger' })
-  await cluster.switchTo('B')
+  await switchTo(cluster, 'B')
   await using client = createClient({ bootstrap: cluster.bootstrapOf('B') })
   const retention = async (): Promise<string | undefined> =>
     (await client.admin.describeTopicConfig('ledger')).find(({ key }) => key === 'retention.ms')?.value
@@ -31,13 +31,13 @@ test('the longest retention applies in both sites, until the last file that has 
 test('a switch is refused until the site can read the tiered history', async (t) => {
   const [own, other] = [temporaryDirectory(t), temporaryDirectory(t)].map((path) => pathToFileURL(path).href)
   const urls = [own!, own!]
-  await using cluster = await SiteCluster.start({ settingsOf: (id) => ({ 'remote.storage.url': urls[id - 1]! }) })
+  await using cluster = await startSites({ settingsOf: (id) => ({ 'remote.storage.url': urls[id - 1]! }) })
   await cluster.client.admin.createTopic({ name: 'orders', configs: { 'remote.storage.enable': 'true' } })
   const restartStandbyWith = async (url: string): Promise<void> => {
     urls[1] = url
     await cluster.stop('B')
     await cluster.restart('B')
-    await cluster.caughtUp()
+    await caughtUp(cluster)
   }
   await using client = createClient({ bootstrap: cluster.bootstrapOf('A') })
   await restartStandbyWith('')
@@ -45,5 +45,5 @@ test('a switch is refused until the site can read the tiered history', async (t)
   await restartStandbyWith(other!)
   await assert.rejects(client.admin.sites.switch('B'), /broker 2 cannot use the bucket/)
   await restartStandbyWith(own!)
-  await cluster.switchTo('B')
+  await switchTo(cluster, 'B')
 })

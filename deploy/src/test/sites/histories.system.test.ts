@@ -8,9 +8,10 @@ import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { avro, createKeyStore, createProducer, jsonSchema } from '@stratalog/producer'
 import { completes, eventually, TemporaryDirectory, until } from '@stratalog/test-support'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
 import { runCommand } from '../run-command.ts'
 import { idsAt } from '../table-commands/table-fixture.ts'
-import { SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 const connect = (bootstrap: string): Client => createClient({ bootstrap, logger: SILENT_LOGGER })
 
@@ -45,10 +46,10 @@ async function wipe(broker: TestBroker): Promise<void> {
   await broker.restart()
 }
 
-async function startCuttable(): Promise<{ cluster: SiteCluster; setCut: (isCut: boolean) => void }> {
+async function startCuttable(): Promise<{ cluster: InProcessCluster; setCut: (isCut: boolean) => void }> {
   const networks: CuttablePeerNetwork[] = []
   let isCut = false
-  const cluster = await SiteCluster.start({
+  const cluster = await startSites({
     dependenciesOf: () => ({
       aroundNetwork: (network) => {
         networks.push(new CuttablePeerNetwork(network, () => isCut))
@@ -71,10 +72,10 @@ describe('histories', { concurrency: true }, () => {
     const [active, standby] = cluster.brokers as [TestBroker, TestBroker]
     await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 1 })
     await write(active.bootstrap, [1])
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     const rollBack = await snapshot(active, directory.join('snapshot'))
     await write(active.bootstrap, [2, 3])
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     setCut(true)
     await rollBack()
     await write(active.bootstrap, [4, 5, 6])
@@ -91,7 +92,7 @@ describe('histories', { concurrency: true }, () => {
       const { notices } = await cluster.client.admin.describeCluster()
       return notices.some((notice) => notice.includes(setAside))
     }, 'a notice names the records')
-    await cluster.switchTo('B')
+    await switchTo(cluster, 'B')
     assert.deepEqual(await replayed([], cluster.bootstrap), [1, 4, 5, 6])
   })
 
@@ -104,7 +105,7 @@ describe('histories', { concurrency: true }, () => {
     await using client = connect(cluster.bootstrap)
     await using running = createProducer(client)
     await running.send({ topic: 'orders', key: '1', value: '{"id":1}' })
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     setCut(true)
     await write(cluster.bootstrapOf('A'), [2, 3, 4])
     await cluster.run(['site', 'promote', 'B', '--yes'], { site: 'B' })
@@ -128,7 +129,7 @@ describe('histories', { concurrency: true }, () => {
 
   test('a promotion during the rebuild of a standby uses its complete previous copy', async () => {
     const settings = { 'log.cleaner.backoff.ms': 100, 'retention.check.ms': 100 }
-    await using cluster = await SiteCluster.start({ settingsOf: () => settings })
+    await using cluster = await startSites({ settingsOf: () => settings })
     const { admin } = cluster.client
     const configs = {
       'cleanup.policy': 'compact',
@@ -139,7 +140,7 @@ describe('histories', { concurrency: true }, () => {
     await admin.createTopic({ name: 'orders', partitionCount: 1, configs })
     const ids = Array.from({ length: 40 }, (_, id) => id)
     await write(cluster.bootstrap, ids, 100_000)
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     await cluster.stop('B')
     await using producer = createProducer(cluster.client)
     await producer.send({ topic: 'orders', key: '0', value: null })
@@ -162,10 +163,10 @@ describe('histories', { concurrency: true }, () => {
     const ids = [1, 2, 3, 4, 5, 6]
     await write(source.bootstrap, ids, 600_000)
     await runCommand(['backup', directory.path], { bootstrap: source.bootstrap })
-    await using cluster = await SiteCluster.start()
+    await using cluster = await startSites()
     const { stderr } = await cluster.run(['restore', directory.path, '--rate-limit', '1MiB'])
     assert.doesNotMatch(stderr, /RESTORE_REPEATED|changed leaders/)
-    await cluster.switchTo('B')
+    await switchTo(cluster, 'B')
     assert.deepEqual(await replayed([], cluster.bootstrap), ids)
   })
 

@@ -7,15 +7,15 @@ import type { TestBroker } from '@stratalog/broker/testing'
 import { completes, until } from '@stratalog/test-support'
 import { runProcess } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
-import { SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites } from './site-fixture.ts'
 
 const peerAddressOf = ({ broker }: TestBroker): string => broker.config.settings['peer.listen']
 
 test('the old site does not fence the promoted one, but is fenced by it and rejoins', async () => {
   let addresses = ''
   let refusalCount = 0
-  await using cluster = await SiteCluster.start({
-    brokerCounts: { A: 1, B: 2 },
+  await using cluster = await startSites({
+    standbyCount: 2,
     settingsOf: () => ({ join: addresses }),
     dependenciesOf: () => ({
       aroundNetwork: (network) => {
@@ -32,7 +32,7 @@ test('the old site does not fence the promoted one, but is fenced by it and rejo
   const [old, second, third] = cluster.brokers as [TestBroker, TestBroker, TestBroker]
   const decommission = async (id: string): Promise<string> =>
     (await cluster.run(['broker', 'decommission', id, '--wait', '--yes'], { site: 'A' })).stderr
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await cluster.stop('B')
   assert.doesNotMatch(await decommission('2'), /removes the standby site/)
   assert.match(await decommission('3'), /removes the standby site B/)
@@ -84,5 +84,5 @@ test('the old site does not fence the promoted one, but is fenced by it and rejo
   assert.match((await runCommand([...rejoin, '--set', 'broker.id=7'])).stderr, /belongs to broker 1, not to broker 7/)
   assert.match(String((await runCommand(rejoin)).stdout), /broker 1 will join.*broker 1001 is still fenced/s)
   await old.restart()
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 })

@@ -7,10 +7,11 @@ import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { SCHEMAS_TOPIC, TransactionsService } from '@stratalog/proto'
 import { eventually } from '@stratalog/test-support'
-import { BACKUP_SETTINGS, BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { BACKUP_SETTINGS } from '../backup/backup-fixture.ts'
 import { History } from '../backup/history.ts'
 import { COMPACTED_TOPIC_CONFIGS, openTransaction } from '../backup/topic-steps.ts'
-import { SiteCluster } from './site-cluster.ts'
+import type { InProcessCluster } from '../cluster/in-process-cluster.ts'
+import { caughtUp, startSites } from './site-fixture.ts'
 
 const OFFSETS = '__consumer_offsets'
 const TRANSACTIONS = '__transaction_state'
@@ -28,21 +29,21 @@ class WithholdingNetwork extends CuttablePeerNetwork {
   }
 }
 
-function startSites(): Promise<SiteCluster> {
-  return SiteCluster.start({
+function startWithholding(): Promise<InProcessCluster> {
+  return startSites({
     settingsOf: () => SETTINGS,
     dependenciesOf: () => ({ aroundNetwork: (network) => new WithholdingNetwork(network, () => false) }),
   })
 }
 
-async function partitionsOf({ client }: SiteCluster, topics: readonly string[]) {
+async function partitionsOf({ client }: InProcessCluster, topics: readonly string[]) {
   return (await client.admin.describePartitions({ includeInternal: true })).filter(({ topic }) =>
     topics.includes(topic),
   )
 }
 
 /** Lets only the first batch of each log of these topics reach the standby from now on. */
-async function withhold(sites: SiteCluster, topics: readonly string[]): Promise<void> {
+async function withhold(sites: InProcessCluster, topics: readonly string[]): Promise<void> {
   for (const { topic, partition, logStartOffset } of await partitionsOf(sites, topics)) {
     const { topicId } = (await sites.client.admin.describeTopics([topic]))[0]!
     withheldFrom.set(`${topicId.toString('hex')}-${partition}`, logStartOffset! + 1)
@@ -50,7 +51,7 @@ async function withhold(sites: SiteCluster, topics: readonly string[]): Promise<
 }
 
 /** Waits until the standby has all but the withheld topics, and promotes it. */
-async function promote(sites: SiteCluster, withheld: readonly string[]): Promise<string> {
+async function promote(sites: InProcessCluster, withheld: readonly string[]): Promise<string> {
   await eventually(async () => {
     const { metadata, worstPartitions } = (await sites.client.admin.sites.describe()).standby!
     assert.deepEqual([metadata.lagBytes, worstPartitions.filter(({ topic }) => !withheld.includes(topic))], [0, []])
@@ -73,7 +74,7 @@ async function registerSchema(address: string, type: string): Promise<number> {
 }
 
 /** Puts a job, and returns the jobs that are delivered up to that one. */
-async function runJob({ client }: SiteCluster, value: string): Promise<string[]> {
+async function runJob({ client }: InProcessCluster, value: string): Promise<string[]> {
   await using queue = createQueue<string>(client, 'jobs', { partitionCount: 1 })
   await queue.put(value)
   const values: string[] = []
@@ -85,15 +86,14 @@ async function runJob({ client }: SiteCluster, value: string): Promise<string[]>
   return values
 }
 
-async function commitRecord({ client }: SiteCluster): Promise<void> {
+async function commitRecord({ client }: InProcessCluster): Promise<void> {
   await using producer = createProducer(client)
   await producer.transaction((tx) => tx.send({ topic: 'ledger', value: 'last' }), { visible: true })
 }
 
 describe('a promotion', { concurrency: true }, () => {
   test('inside checkpoints and a rebuild reports the missing state, and uses the older copy', async () => {
-    await using sites = await startSites()
-    await using cluster = new BackupTestCluster(sites.brokers)
+    await using sites = await startWithholding()
     const { client } = sites
     const { admin } = client
     const put = (topic: string, key: string, value: string | null) =>
@@ -105,14 +105,14 @@ describe('a promotion', { concurrency: true }, () => {
     }
     await runJob(sites, 'first')
     await commitRecord(sites)
-    await sites.caughtUp()
+    await caughtUp(sites)
     await sites.stop('B')
 
     await put('complete', 'first', 'new')
     await put('rebuilt', 'deleted', null)
     await eventually(async () => {
       await put('rebuilt', 'filler', 'x')
-      assert.ok((await cluster.records('rebuilt')).every(({ key }) => key !== 'deleted'))
+      assert.ok((await sites.records('rebuilt')).every(({ key }) => key !== 'deleted'))
     })
     const isTrimmed = async (topic: string): Promise<boolean> =>
       (await partitionsOf(sites, [topic])).some(({ logStartOffset }) => logStartOffset! > 0)
@@ -151,7 +151,7 @@ describe('a promotion', { concurrency: true }, () => {
     assert.match(plan, /^__transaction_state-.*EARLIER PRODUCERS/m)
     assert.doesNotMatch(plan, /^(complete|ledger)-0 .*EARLIER/m)
     assert.doesNotMatch(plan, /keeps an older copy/)
-    const keys = (await cluster.records('rebuilt')).map(({ key }) => key)
+    const keys = (await sites.records('rebuilt')).map(({ key }) => key)
     assert.deepEqual(keys, ['first', 'second', 'deleted'])
     await runJob(sites, 'last')
     await commitRecord(sites)
@@ -162,22 +162,21 @@ describe('a promotion', { concurrency: true }, () => {
     { withheld: ['ledger', 'jobs'], recordCount: 3, jobs: ['last'] },
   ]) {
     test(`leaves nothing hanging if ${withheld.join(', ')} are behind`, async () => {
-      await using sites = await startSites()
-      await using cluster = new BackupTestCluster(sites.brokers)
-      const history = new History(cluster, 1)
+      await using sites = await startWithholding()
+      const history = new History(sites, 1)
       const { admin } = sites.client
       await admin.createTopic({ name: 'ledger', partitionCount: 1 })
       await registerSchema(sites.bootstrapOf('A'), 'int')
       await runJob(sites, 'first')
       const end = await openTransaction(history, 'ledger')
-      await sites.caughtUp()
+      await caughtUp(sites)
 
       await withhold(sites, withheld)
       const lateId = await registerSchema(sites.bootstrapOf('A'), 'long')
       await runJob(sites, 'second')
       await end(true)
       await (await openTransaction(history, 'ledger'))(true)
-      await eventually(async () => assert.equal((await cluster.records('ledger')).length, 4))
+      await eventually(async () => assert.equal((await sites.records('ledger')).length, 4))
       await openTransaction(history, 'ledger')
       const plan = await promote(sites, withheld)
       assert.match(plan, /latest schemas may be lost/)
@@ -191,7 +190,7 @@ describe('a promotion', { concurrency: true }, () => {
       assert.deepEqual(await runJob(sites, 'last'), jobs)
       await commitRecord(sites)
       await eventually(async () => assert.deepEqual((await admin.transactions.list()).transactions, []))
-      assert.equal((await cluster.records('ledger')).length, recordCount)
+      assert.equal((await sites.records('ledger')).length, recordCount)
     })
   }
 })

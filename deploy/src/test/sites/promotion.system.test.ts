@@ -8,24 +8,25 @@ import { parseMetaProperties } from '@stratalog/broker'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { eventually, until } from '@stratalog/test-support'
+import type { InProcessCluster, Site } from '../cluster/in-process-cluster.ts'
 import { runCommand } from '../run-command.ts'
-import { type Site, SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites } from './site-fixture.ts'
 
-async function write({ client }: SiteCluster, value: string): Promise<void> {
+async function write({ client }: InProcessCluster, value: string): Promise<void> {
   await using producer = createProducer(client)
   await producer.send({ topic: 'orders', partition: 0, value })
 }
 
 /** The second partition stays empty. */
-async function createOrders(cluster: SiteCluster): Promise<void> {
+async function createOrders(cluster: InProcessCluster): Promise<void> {
   // Replicas are placed only on brokers that are connected.
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 2 })
   await write(cluster, 'first')
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 }
 
-async function stop({ brokers }: SiteCluster, ...brokerIds: number[]): Promise<void> {
+async function stop({ brokers }: InProcessCluster, ...brokerIds: number[]): Promise<void> {
   await Promise.all(brokerIds.map((id) => brokers[id - 1]!.broker.stop({ graceMs: 0 })))
 }
 
@@ -35,7 +36,7 @@ async function replayed(args: readonly string[], bootstrap?: string): Promise<st
 }
 
 /** Waits until this broker is the only voter and controller, and checks the records. */
-async function assertServes(cluster: SiteCluster, brokerId: number, values: readonly string[]): Promise<void> {
+async function assertServes(cluster: InProcessCluster, brokerId: number, values: readonly string[]): Promise<void> {
   const { admin } = cluster.client
   await eventually(async () => {
     const groups = (await admin.describePartitions({ topics: ['orders'] })).map(({ replicas }) => replicas)
@@ -49,7 +50,7 @@ async function assertServes(cluster: SiteCluster, brokerId: number, values: read
   assert.deepEqual(await replayed([], cluster.bootstrap), [...values, 'last'])
 }
 
-async function promote(cluster: SiteCluster, site: Site, ...options: string[]): Promise<string> {
+async function promote(cluster: InProcessCluster, site: Site, ...options: string[]): Promise<string> {
   return (await cluster.run(['site', 'promote', site, '--yes', ...options], { site })).stdout
 }
 
@@ -76,7 +77,7 @@ function concurrentTest(name: string, run: () => Promise<void>): void {
 concurrentTest(
   'a sole broker is replaced by its standby, and rejoins although the command was interrupted',
   async () => {
-    await using cluster = await SiteCluster.start()
+    await using cluster = await startSites()
     const old = cluster.brokers[0]!
     const rejoin = () => runCommand(['site', 'rejoin', '--data', old.dataDir])
     await cluster.run(['topic', 'create', 'deleted'])
@@ -119,7 +120,7 @@ concurrentTest(
 )
 
 concurrentTest('a survivor of the old site contributes newer metadata and records, and becomes a standby', async () => {
-  await using cluster = await SiteCluster.start({ brokerCounts: { A: 3, B: 1 } })
+  await using cluster = await startSites({ brokerCount: 3 })
   await createOrders(cluster)
   await stop(cluster, 4, 3)
   // The new topic must be placed on brokers 1 and 2.
@@ -145,12 +146,12 @@ concurrentTest('a survivor of the old site contributes newer metadata and record
   assert.match(output, /from broker 1;.*later-0.*Site B is active/s)
   await Promise.all([starting, cluster.restart('B')])
   await assertServes(cluster, 4, ['first', 'second'])
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 })
 
 concurrentTest('with two standby replicas, a standby broker may be down', async () => {
-  await using cluster = await SiteCluster.start({
-    brokerCounts: { A: 1, B: 2 },
+  await using cluster = await startSites({
+    standbyCount: 2,
     settingsOf: () => ({ 'standby.replicas': 2 }),
   })
   await createOrders(cluster)
@@ -167,11 +168,11 @@ concurrentTest('with two standby replicas, a standby broker may be down', async 
 concurrentTest(
   'offsets, jobs and a transaction that are ahead of a lagging standby are corrected and reported',
   async () => {
-    await using cluster = await SiteCluster.start({ brokerCounts: { A: 1, B: 2 } })
+    await using cluster = await startSites({ standbyCount: 2 })
     const { client } = cluster
     await createOrders(cluster)
     await client.admin.commitOffsets('billing', [{ topic: 'orders', partition: 0, offset: 0 }])
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     const lagging = cluster
       .brokersOf('B')
       .find(({ dataDir }) => !existsSync(join(dataDir, 'topics', '__consumer_offsets-0')))!
@@ -204,7 +205,7 @@ concurrentTest(
             for (const { logBytes } of await client.admin.describePartitions({ topics: ['orders'] }))
               assert.ok(logBytes > 1000)
           })
-          await cluster.caughtUp()
+          await caughtUp(cluster)
           await lagging.stop()
         },
         { visible: true },
@@ -231,16 +232,16 @@ for (const [command, lostId, survivorId] of [
   ['partition', 2, 1],
 ] as const) {
   concurrentTest(`${command} recover uses a standby replica, and moves the voter to the active site`, async () => {
-    await using cluster = await SiteCluster.start({ brokerCounts: { A: 2, B: 1 } })
-    await cluster.caughtUp()
+    await using cluster = await startSites({ brokerCount: 2 })
+    await caughtUp(cluster)
     await cluster.client.admin.createTopic({ name: 'orders', replicationFactor: 1 })
     await cluster.run(['partition', 'move', 'orders', '0', '--to', String(lostId), '--wait'])
     await write(cluster, 'first')
-    await cluster.caughtUp()
+    await caughtUp(cluster)
     await stop(cluster, lostId)
     await cluster.run([command, 'recover', '--yes'], { site: 'B' })
     await assertServes(cluster, survivorId, ['first'])
-    await cluster.caughtUp()
+    await caughtUp(cluster)
   })
 }
 
@@ -249,7 +250,7 @@ for (const [lost, promoted, brokerId] of [
   ['B', 'A', 1],
 ] as const) {
   concurrentTest(`site ${lost} is lost after a switch has moved the partitions`, async () => {
-    await using cluster = await SiteCluster.start()
+    await using cluster = await startSites()
     const { admin } = cluster.client
     await createOrders(cluster)
     await admin.sites.switch('B')
@@ -261,7 +262,7 @@ for (const [lost, promoted, brokerId] of [
 }
 
 concurrentTest('a promoted site reaches the desired replicas and controllers by itself', async () => {
-  await using cluster = await SiteCluster.start({ brokerCounts: { A: 3, B: 3 } })
+  await using cluster = await startSites({ brokerCount: 3, standbyCount: 3 })
   await createOrders(cluster)
   await cluster.stop('A')
   await onceConnected(() => promote(cluster, 'B'))

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually, TemporaryDirectory, testSeedRange } from '@stratalog/test-support'
-import { BACKUP_SETTINGS, BackupTestCluster } from '../backup/backup-test-cluster.ts'
+import { BACKUP_SETTINGS, startBackupCluster } from '../backup/backup-fixture.ts'
 import { History } from '../backup/history.ts'
 import { observe } from '../backup/observations.ts'
 import { assertEqual, assertSameBehaviorOverTime, endTransaction } from '../backup/random-history.ts'
 import { STEPS } from '../backup/steps.ts'
-import { SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites, switchTo } from './site-fixture.ts'
 
 type State = Record<string, unknown>
 
-const startSites = (): Promise<SiteCluster> => SiteCluster.start({ settingsOf: () => BACKUP_SETTINGS })
+const OPTIONS = { settingsOf: () => BACKUP_SETTINGS }
 
 /** Changes every kind of state, and backs it up. Returns the resulting state. */
 async function age(history: History, backup: string): Promise<State> {
@@ -19,7 +19,7 @@ async function age(history: History, backup: string): Promise<State> {
   for (const step of Object.values(STEPS)) await step(history)
   await endTransaction(history)
   // A step may delete records that no run has saved.
-  const { stderr } = await cluster.run('backup', backup, '--allow-incomplete')
+  const { stderr } = await cluster.run(['backup', backup, '--allow-incomplete'])
   assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
   // A new coordinator redelivers the jobs that are in flight, so a restart makes the states comparable.
   await cluster.restart()
@@ -44,32 +44,29 @@ for (const seed of testSeedRange(1)) {
   test(`state and backups across a switch and a promotion, seed ${seed}`, async () => {
     using directory = new TemporaryDirectory()
     const backup = directory.join('with-sites')
-    await using sites = await startSites()
-    await using source = new BackupTestCluster(sites.brokers)
+    await using source = await startSites(OPTIONS)
     const history = new History(source, seed)
 
     const beforeSwitch = await age(history, backup)
-    await sites.switchTo('B')
+    await switchTo(source, 'B')
     await eventually(async () => assert.deepEqual(await observe(source), beforeSwitch))
 
     const beforePromotion = await age(history, backup)
-    await sites.caughtUp()
-    await sites.stop('B')
-    source.brokers = sites.brokersOf('A')
-    await sites.run(['site', 'promote', 'A', '--yes'], { site: 'A' })
+    await caughtUp(source)
+    await source.lose('B')
+    await source.run(['site', 'promote', 'A', '--yes'], { site: 'A' })
     await eventually(async () => assert.deepEqual(await observe(source), withoutDeduplicationIds(beforePromotion)))
 
     await age(history, backup)
-    await source.run('backup', 'verify', backup, '--allow-incomplete')
-    await using plain = await BackupTestCluster.start()
-    await plain.run('restore', backup, '--allow-incomplete')
+    await source.run(['backup', 'verify', backup, '--allow-incomplete'])
+    await using plain = await startBackupCluster()
+    await plain.run(['restore', backup, '--allow-incomplete'])
     await assertEqual(source, plain, observe)
 
-    await plain.run('backup', directory.join('without-sites'))
-    await using otherSites = await startSites()
-    await using restored = new BackupTestCluster(otherSites.brokers)
-    await restored.run('restore', directory.join('without-sites'))
-    await otherSites.switchTo('B')
+    await plain.run(['backup', directory.join('without-sites')])
+    await using restored = await startSites(OPTIONS)
+    await restored.run(['restore', directory.join('without-sites')])
+    await switchTo(restored, 'B')
     await assertEqual(source, restored, observe)
     await assertSameBehaviorOverTime(source, restored)
   })

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { eventually } from '@stratalog/test-support'
+import type { Site } from '../cluster/in-process-cluster.ts'
 import { runCommand } from '../run-command.ts'
-import { type Site, SiteCluster } from './site-cluster.ts'
+import { caughtUp, startSites } from './site-fixture.ts'
 
-const cluster = await SiteCluster.start()
+const cluster = await startSites()
 const { admin } = cluster.client
 after(() => cluster[Symbol.asyncDispose]())
 
@@ -29,8 +30,9 @@ test('a cluster without sites says so, and cannot be switched', async () => {
 })
 
 test('the status names the brokers that have no site yet', async () => {
-  await using partial = await SiteCluster.start({
-    brokerCounts: { A: 2, B: 0 },
+  await using partial = await startSites({
+    brokerCount: 2,
+    standbyCount: 0,
     settingsOf: (brokerId) => (brokerId === 2 ? { 'broker.site': '' } : {}),
   })
   assert.match((await partial.run(['site', 'status'])).stderr, /broker.site is not set on broker 2/)
@@ -39,7 +41,7 @@ test('the status names the brokers that have no site yet', async () => {
 test('sites and standby replicas are listed', async () => {
   await admin.createTopic({ name: 'orders', partitionCount: 1 })
   await write()
-  await cluster.caughtUp()
+  await caughtUp(cluster)
   await eventually(async () => {
     assert.match(
       await run('site status', 'B'),
@@ -86,7 +88,7 @@ test('a lost standby is its own problem, and does not block a restart of the act
   assert.match(await get('/readyz'), /ok/)
   assert.equal((await admin.sites.describe()).standby?.lagMs, null)
   await cluster.restart('B')
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 })
 
 test('a standby broker that cannot reach the active site reports an unknown lag', async () => {
@@ -97,7 +99,7 @@ test('a standby broker that cannot reach the active site reports an unknown lag'
   const health = await cluster.run(['cluster', 'health'], { site: 'B', status: 6 })
   assert.match(health.stdout, /Standby site B cannot reach the active site A/)
   await cluster.restart('A')
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 })
 
 test('the status points to the runbook if no broker serves clients', async () => {
@@ -105,7 +107,7 @@ test('the status points to the runbook if no broker serves clients', async () =>
   const { stderr } = await cluster.run(['site', 'status', '--timeout', '200'], { site: 'B', status: 5 })
   assert.match(stderr, /The active site is lost/)
   await cluster.restart('B')
-  await cluster.caughtUp()
+  await caughtUp(cluster)
 })
 
 test('a switch is started over HTTP, resumed by the CLI, and listed in the change history', async () => {

@@ -4,16 +4,16 @@ import { suite, test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { readCommitted } from './kafka-reads.ts'
-import { TieredCluster } from './tiered-cluster.ts'
+import { bucketKeys, createTiered, readKeys, startTiered, writeKeys } from './tiering-fixture.ts'
 
 const settingsOf = (): Record<string, number> => ({ 'remote.storage.delete.delay.ms': 1000 })
 const isForkPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.includes('/fork/')
 
 suite('a fork', { concurrency: true }, () => {
   test('has the same records at the same offsets, and both topics continue separately', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 3 })
-    await cluster.createTopic('t', { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' })
-    const written = (await cluster.write('t', 300)).slice(10)
+    await using cluster = await startTiered({ brokerCount: 3 })
+    await createTiered(cluster, 't', { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' })
+    const written = (await writeKeys(cluster, 't', 300)).slice(10)
     await cluster.client.admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 10 })
     await cluster.client.admin.addPartitions('t', 2)
     const release = cluster.faults.hold(isForkPut)
@@ -26,45 +26,45 @@ suite('a fork', { concurrency: true }, () => {
     assert.deepEqual([await cluster.offset('fork', 'earliest'), await cluster.offset('fork', 'latest')], [10, 300])
     const [inSource, inFork] = [await send('t'), await send('fork')]
     await cluster.restart()
-    assert.deepEqual(await cluster.records('fork'), [...written, inFork])
-    assert.deepEqual(await cluster.records('t'), [...written, inSource])
+    assert.deepEqual(await readKeys(cluster, 'fork'), [...written, inFork])
+    assert.deepEqual(await readKeys(cluster, 't'), [...written, inSource])
     using kafka = await cluster.connectToLeader('fork')
     assert.equal((await readCommitted(kafka, 'fork', 10)).length, written.length + 1)
     release()
   })
 
   test("keeps a deleted source's objects until it has copied them, and can then be forked itself", async () => {
-    await using cluster = await TieredCluster.start({ settingsOf })
+    await using cluster = await startTiered({ settingsOf })
     const { admin } = cluster.client
-    await cluster.createTopic('t')
-    const written = await cluster.write('t', 100)
+    await createTiered(cluster, 't')
+    const written = await writeKeys(cluster, 't', 100)
     const release = cluster.faults.hold((request) => isForkPut(request) && request.key.endsWith('.log'))
     await admin.forkTopic({ source: 't', name: 'fork' })
-    await until(() => cluster.keys().some((key) => key.includes('/fork/')), 'the fork has a manifest')
+    await until(() => bucketKeys(cluster).some((key) => key.includes('/fork/')), 'the fork has a manifest')
     await assert.rejects(admin.forkTopic({ source: 'fork', name: 'second' }), /is still copying/)
     await admin.deleteTopic('t', { permanent: true })
     const checksOfFork = (): number =>
       cluster.faults.requests.filter(({ kind, key }) => kind === 'list' && key.includes('/fork/')).length
     const checksBefore = checksOfFork()
     await until(() => checksOfFork() >= checksBefore + 2, 'the deletion has been postponed twice')
-    assert.deepEqual(await cluster.records('fork'), written)
+    assert.deepEqual(await readKeys(cluster, 'fork'), written)
     release()
-    await until(() => cluster.keys().every((key) => !key.includes('/topics/t/')))
+    await until(() => bucketKeys(cluster).every((key) => !key.includes('/topics/t/')))
     await cluster.restart()
-    written.push(...(await cluster.write('fork', 5)))
+    written.push(...(await writeKeys(cluster, 'fork', 5)))
     await admin.forkTopic({ source: 'fork', name: 'second' })
-    assert.deepEqual(await cluster.records('second'), written)
+    assert.deepEqual(await readKeys(cluster, 'second'), written)
   })
 
   test("accepts the schemas of its source's subjects, as does a topic that is undeleted under another name", async () => {
-    await using cluster = await TieredCluster.start()
+    await using cluster = await startTiered()
     const { admin, schemas } = cluster.client
     const valueWithSchema = async (subject: string, type: string): Promise<Buffer> => {
       const value = Buffer.alloc(6)
       value.writeInt32BE(await schemas.register(subject, { schema: `"${type}"` }), 1)
       return value
     }
-    await cluster.createTopic('t', { 'schema.validation': 'full' })
+    await createTiered(cluster, 't', { 'schema.validation': 'full' })
     await admin.forkTopic({ source: 't', name: 'fork' })
     await admin.forkTopic({ source: 'fork', name: 'second' })
     await admin.deleteTopic('t')
@@ -76,24 +76,24 @@ suite('a fork', { concurrency: true }, () => {
   })
 
   test('can be made over HTTP, of a topic that is tiered by default', async () => {
-    await using cluster = await TieredCluster.start({
+    await using cluster = await startTiered({
       settingsOf: () => ({ 'topic.defaults.remote.storage.enable': 'true' }),
     })
     await cluster.client.admin.createTopic({ name: 't', partitionCount: 1 })
-    const written = await cluster.write('t', 10)
+    const written = await writeKeys(cluster, 't', 10)
     const response = await fetch(`http://${cluster.bootstrap}/v1/topics/t/forks`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ name: 'fork' }),
     })
     assert.equal(response.status, 201, await response.text())
-    assert.deepEqual(await cluster.records('fork'), written)
+    assert.deepEqual(await readKeys(cluster, 'fork'), written)
   })
 
   test('is refused, with the reason, for an unsuitable source, name or setting, or while the bucket is down', async () => {
-    await using cluster = await TieredCluster.start()
+    await using cluster = await startTiered()
     const { admin } = cluster.client
-    await cluster.createTopic('t')
+    await createTiered(cluster, 't')
     await admin.createTopic({ name: 'plain' })
     const refuses = (fork: object, code: string): Promise<void> =>
       assert.rejects(admin.forkTopic({ source: 't', name: 'fork', ...fork }), { code })

@@ -5,15 +5,15 @@ import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { Fetch } from '@stratalog/kafka'
 import { until } from '@stratalog/test-support'
-import { TieredCluster } from './tiered-cluster.ts'
+import { createTiered, startTiered, type TieredCluster, waitUntilOffloaded, writeKeys } from './tiering-fixture.ts'
 
 const isObjectGet = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'get' && key.endsWith('.log')
 
 async function startOffloaded(settings: Record<string, string> = {}): Promise<TieredCluster> {
-  const cluster = await TieredCluster.start({ settingsOf: () => settings })
-  await cluster.createTopic('t')
-  await cluster.write('t', 500)
-  await cluster.waitUntilOffloaded('t')
+  const cluster = await startTiered({ settingsOf: () => settings })
+  await createTiered(cluster, 't')
+  await writeKeys(cluster, 't', 500)
+  await waitUntilOffloaded(cluster, 't')
   cluster.faults.requests.length = 0
   return cluster
 }

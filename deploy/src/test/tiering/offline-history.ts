@@ -5,7 +5,15 @@ import { createProducer } from '@stratalog/producer'
 import { TransactionsService } from '@stratalog/proto'
 import { type TemporaryDirectory, until } from '@stratalog/test-support'
 import { run } from './offline-reads.ts'
-import { TIERED, TieredCluster } from './tiered-cluster.ts'
+import {
+  bucketKeys,
+  createTiered,
+  readKeys,
+  startTiered,
+  TIERED,
+  type TieredCluster,
+  waitUntilOffloaded,
+} from './tiering-fixture.ts'
 
 export const FIRST_TIMESTAMP = 1_700_000_000_000
 export const DELETED_END = 7
@@ -49,20 +57,20 @@ export interface OfflineHistory {
  * and the topic `sparse` has one record in the last of its three partitions.
  */
 export async function createOfflineHistory(directory: TemporaryDirectory): Promise<OfflineHistory> {
-  await using cluster = await TieredCluster.start()
+  await using cluster = await startTiered()
   const [bucket, backup, clusterPlan] = [
     directory.join('bucket'),
     directory.join('backup'),
     directory.join('plan.json'),
   ]
   const { admin } = cluster.client
-  await cluster.createTopic('orders')
+  await createTiered(cluster, 'orders')
   await admin.createTopic({ name: 'sparse', partitionCount: 3, configs: TIERED })
   await cluster.producer.send({ topic: 'sparse', partition: 2, key: 'only', value: '' })
   await fill(cluster)
-  await cluster.waitUntilOffloaded('orders')
-  await until(() => cluster.keys().some((key) => /sparse.*\/2\/manifests/.test(key)))
-  const consumed = await cluster.records('orders')
+  await waitUntilOffloaded(cluster, 'orders')
+  await until(() => bucketKeys(cluster).some((key) => /sparse.*\/2\/manifests/.test(key)))
+  const consumed = await readKeys(cluster, 'orders')
   const connection = ['--bootstrap', cluster.bootstrap]
   await run([
     'group',

@@ -10,7 +10,7 @@ import { extract } from 'tar'
 import { ARCHIVES } from '../compat/archives.ts'
 import { createOfflineHistory, FIRST_TIMESTAMP } from './offline-history.ts'
 import { copyToS3, filesIn, flipByte, offsetsAndKeys, replayed, run } from './offline-reads.ts'
-import { TieredCluster } from './tiered-cluster.ts'
+import { bucketKeys, createTiered, readKeys, startTiered, waitUntilOffloaded, writeKeys } from './tiering-fixture.ts'
 
 // Worker threads inherit the environment of the process.
 Object.assign(process.env, S3_TEST_ENV)
@@ -131,15 +131,15 @@ test('a backup of release 0.2.0 is read', async () => {
 })
 
 test('a reused name requires a topic id, and an undeleted topic is found under its new name', async () => {
-  await using cluster = await TieredCluster.start()
+  await using cluster = await startTiered()
   const { admin } = cluster.client
   const data = ['--data', cluster.bucketPath]
   const connection = ['--bootstrap', cluster.bootstrap]
   const reused = directory.join('reused-backup')
   const create = async (count: number): Promise<{ id: string; records: string[] }> => {
-    await cluster.createTopic('t')
-    const records = await cluster.write('t', count)
-    await cluster.waitUntilOffloaded('t')
+    await createTiered(cluster, 't')
+    const records = await writeKeys(cluster, 't', count)
+    await waitUntilOffloaded(cluster, 't')
     await run(['backup', reused, ...connection])
     return { id: (await admin.describeTopics(['t']))[0]!.topicId.toString('hex'), records }
   }
@@ -154,10 +154,10 @@ test('a reused name requires a topic id, and an undeleted topic is found under i
   await run(['replay', second.id, ...data, '--into', 't', ...connection], 2)
   await admin.deleteTopic('t', { permanent: true })
   await run(['replay', first.id, ...data, '--into', 't', ...connection])
-  assert.deepEqual(await cluster.records('t'), first.records)
+  assert.deepEqual(await readKeys(cluster, 't'), first.records)
   await admin.undeleteTopic({ name: 't', newName: 'old' })
-  first.records.push(...(await cluster.write('old', 1)))
-  await cluster.waitUntilOffloaded('old')
+  first.records.push(...(await writeKeys(cluster, 'old', 1)))
+  await waitUntilOffloaded(cluster, 'old')
   assert.deepEqual(await replayed(['old', ...data]), first.records)
   const plan: ReplayManifest = JSON.parse(
     (await run(['replay', first.id, ...data, '--dry-run', '--output', 'json'])).stdout,
@@ -167,11 +167,11 @@ test('a reused name requires a topic id, and an undeleted topic is found under i
 })
 
 test('a fork is read and verified once it has a manifest', async () => {
-  await using cluster = await TieredCluster.start()
-  await cluster.createTopic('t')
-  const written = await cluster.write('t', 100)
+  await using cluster = await startTiered()
+  await createTiered(cluster, 't')
+  const written = await writeKeys(cluster, 't', 100)
   await cluster.client.admin.forkTopic({ source: 't', name: 'fork' })
-  await until(() => cluster.keys().some((key) => /\/fork\/.*manifests/.test(key)), 'the fork has a manifest')
+  await until(() => bucketKeys(cluster).some((key) => /\/fork\/.*manifests/.test(key)), 'the fork has a manifest')
   assert.deepEqual(await replayed(['fork', '--data', cluster.bucketPath]), written)
   await run(['bucket', 'verify', cluster.bucketPath, '--deep'])
 })

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { createOfflineHistory, DELETED_END } from './offline-history.ts'
 import { offsetsAndKeys, replayed, run } from './offline-reads.ts'
-import { TIERED, TieredCluster } from './tiered-cluster.ts'
+import { createTiered, startTiered, TIERED } from './tiering-fixture.ts'
 
 test('tiered history and a backup are replayed without a broker', async () => {
   using directory = new TemporaryDirectory()
@@ -19,9 +19,9 @@ test('tiered history and a backup are replayed without a broker', async () => {
 })
 
 test('a partition that has never uploaded must be deselected, until a sync shows that it is empty', async () => {
-  await using cluster = await TieredCluster.start()
+  await using cluster = await startTiered()
   const { admin } = cluster.client
-  await cluster.createTopic('other')
+  await createTiered(cluster, 'other')
   await admin.createTopic({ name: 'grown', partitionCount: 1, configs: TIERED })
   await cluster.producer.send({ topic: 'grown', key: 'only', value: '' })
   await admin.bucket.sync()

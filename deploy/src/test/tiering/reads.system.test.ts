@@ -7,27 +7,27 @@ import { kafkaErrorName } from '@stratalog/kafka'
 import { TransactionsService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { epochEnd, fetch, listOffset, produce, readCommitted, SPECIAL_TIMESTAMPS } from './kafka-reads.ts'
-import { TieredCluster } from './tiered-cluster.ts'
+import { createTiered, readKeys, startTiered, waitUntilOffloaded, writeKeys } from './tiering-fixture.ts'
 
 const offsetsOf = (records: readonly string[]): number[] => records.map((record) => Number.parseInt(record, 10))
 
 suite('reads from the bucket', { concurrency: true }, () => {
   test('gRPC, Kafka, HTTP and replays read across the local start', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
     assert.deepEqual([await cluster.offset('t', 'latestTiered'), await cluster.offset('t', 'pending')], [-1, -1])
-    const written = await cluster.write('t', 2000, 10_000)
+    const written = await writeKeys(cluster, 't', 2000, 10_000)
     await cluster.restart()
-    written.push(...(await cluster.write('t', 10)))
-    await cluster.waitUntilOffloaded('t')
+    written.push(...(await writeKeys(cluster, 't', 10)))
+    await waitUntilOffloaded(cluster, 't')
     const remoteEnd = await cluster.offset('t', 'latest')
     cluster.faults.hold(({ kind }) => kind === 'put')
-    written.push(...(await cluster.write('t', 10)))
+    written.push(...(await writeKeys(cluster, 't', 10)))
     const positions = ['earliest', 'earliestLocal', 'latestTiered', 'pending'] as const
     const found = await Promise.all(positions.map((position) => cluster.offset('t', position)))
     assert.deepEqual(found, [0, remoteEnd, remoteEnd - 1, remoteEnd])
 
-    assert.deepEqual(await cluster.records('t'), written)
+    assert.deepEqual(await readKeys(cluster, 't'), written)
     using kafka = await cluster.connectToLeader('t')
     assert.deepEqual(await readCommitted(kafka, 't', 0), offsetsOf(written))
     assert.equal(await epochEnd(kafka, 't', 1), remoteEnd, 'a reader in an old epoch must not see a truncation')
@@ -45,8 +45,8 @@ suite('reads from the bucket', { concurrency: true }, () => {
   })
 
   test('time lookups give the results of an untiered topic', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
     await cluster.client.admin.createTopic({ name: 'plain', partitionCount: 1 })
     using kafka = await cluster.connectToLeader('t')
     const write = async (first: number, count: number): Promise<void> => {
@@ -58,7 +58,7 @@ suite('reads from the bucket', { concurrency: true }, () => {
       }
     }
     await write(0, 50)
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     cluster.faults.hold(({ kind }) => kind === 'put')
     await write(50, 10)
     for (const beforeOffset of [0, 52, 106]) {
@@ -79,8 +79,8 @@ suite('reads from the bucket', { concurrency: true }, () => {
   })
 
   test('aborted records stay hidden, and a Kafka client reaches the end of a log that ends with them', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
     using wire = new WireClient(cluster.bootstrap)
     const begin = async (): Promise<(commit: boolean) => Promise<void>> => {
       const transaction = await openTransaction(wire, 't')
@@ -92,11 +92,11 @@ suite('reads from the bucket', { concurrency: true }, () => {
     const waitForMarkers = (): Promise<void> =>
       until(async () => (await wire.call(TransactionsService.list, {})).transactions.length === 0)
     const check = async (expected: readonly number[]): Promise<void> => {
-      assert.deepEqual(offsetsOf(await cluster.records('t')), expected)
+      assert.deepEqual(offsetsOf(await readKeys(cluster, 't')), expected)
       using kafka = await cluster.connectToLeader('t')
       assert.deepEqual(await readCommitted(kafka, 't', 0), expected)
     }
-    const writeOne = async (): Promise<number> => offsetsOf(await cluster.write('t', 1))[0]!
+    const writeOne = async (): Promise<number> => offsetsOf(await writeKeys(cluster, 't', 1))[0]!
     const [endCommitted, endAborted] = [await begin(), await begin()]
     const expected = [0, await writeOne()]
     await endCommitted(true)
@@ -104,7 +104,7 @@ suite('reads from the bucket', { concurrency: true }, () => {
     assert.equal(await cluster.offset('t', 'pending'), 1, 'an open transaction was uploaded')
     await endAborted(false)
     await waitForMarkers()
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
 
     const release = cluster.faults.hold(({ kind }) => kind === 'put')
     await (await begin())(false)
@@ -113,16 +113,16 @@ suite('reads from the bucket', { concurrency: true }, () => {
     await waitForMarkers()
     await check(expected)
     release()
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     await check(expected)
   })
 
   test('a slow download outlives its fetch, and does not delay another partition in it', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('cold')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 'cold')
     await cluster.client.admin.createTopic({ name: 'hot', partitionCount: 1 })
-    await Promise.all([cluster.write('cold', 10), cluster.write('hot', 10)])
-    await cluster.waitUntilOffloaded('cold')
+    await Promise.all([writeKeys(cluster, 'cold', 10), writeKeys(cluster, 'hot', 10)])
+    await waitUntilOffloaded(cluster, 'cold')
     cluster.faults.requests.length = 0
     const release = cluster.faults.hold(({ key }) => key.endsWith('.log'))
     using kafka = await cluster.connectToLeader('cold')
@@ -137,14 +137,14 @@ suite('reads from the bucket', { concurrency: true }, () => {
   })
 
   test('an outage or wrong bytes give a retriable error, and a consumer continues without a gap', async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('t')
-    const written = await cluster.write('t', 100)
-    await cluster.waitUntilOffloaded('t')
+    await using cluster = await startTiered()
+    await createTiered(cluster, 't')
+    const written = await writeKeys(cluster, 't', 100)
+    await waitUntilOffloaded(cluster, 't')
     cluster.faults.goDown()
     await cluster.restart()
     assert.equal(await cluster.offset('t', 'earliest'), 0)
-    const reading = cluster.records('t')
+    const reading = readKeys(cluster, 't')
     using kafka = await cluster.connectToLeader('t')
     const errorOfFetch = async (): Promise<string> => kafkaErrorName((await fetch(kafka, { t: 0 }))[0]!.errorCode)
     assert.equal(await errorOfFetch(), 'KAFKA_STORAGE_ERROR')
@@ -165,15 +165,15 @@ suite('reads from the bucket', { concurrency: true }, () => {
   })
 
   test("a queue's backlog is delivered from the bucket", async () => {
-    await using cluster = await TieredCluster.start()
-    await cluster.createTopic('jobs', { 'queue.unfinished.jobs': 'keep', 'retention.bytes': '1' })
+    await using cluster = await startTiered()
+    await createTiered(cluster, 'jobs', { 'queue.unfinished.jobs': 'keep', 'retention.bytes': '1' })
     await using queue = createQueue<number>(cluster.client, 'jobs')
     await queue.put(0)
     await (await queue.take()).done()
     await queue.close()
     await using resumed = createQueue<number>(cluster.client, 'jobs')
     await Promise.all(Array.from({ length: 20 }, (_, index) => resumed.put(index + 1)))
-    await cluster.waitUntilOffloaded('jobs')
+    await waitUntilOffloaded(cluster, 'jobs')
     await cluster.restart()
     const values: number[] = []
     while (values.length < 20) {

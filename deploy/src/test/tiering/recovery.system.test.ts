@@ -4,30 +4,30 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite, test } from 'node:test'
 import { until } from '@stratalog/test-support'
-import { TieredCluster } from './tiered-cluster.ts'
+import { createTiered, readKeys, startTiered, waitUntilOffloaded, writeKeys } from './tiering-fixture.ts'
 
 const COMPACTED = { 'cleanup.policy': 'compact', 'local.retention.ms': '-2' }
 
 suite('a recovery of tiered topics', { concurrency: true }, () => {
   test('continues from the bucket if that is ahead of the surviving replica', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    await using cluster = await startTiered({ brokerCount: 3 })
     const { admin } = cluster.client
     const topics = ['ahead', 'compacted', 'behind']
-    await cluster.createTopic('ahead')
-    await cluster.createTopic('compacted', COMPACTED)
-    await cluster.createTopic('behind', { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-2' })
-    const written = await Promise.all(topics.map((topic) => cluster.write(topic, 5)))
+    await createTiered(cluster, 'ahead')
+    await createTiered(cluster, 'compacted', COMPACTED)
+    await createTiered(cluster, 'behind', { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-2' })
+    const written = await Promise.all(topics.map((topic) => writeKeys(cluster, topic, 5)))
     await admin.bucket.sync()
-    written[2]!.push(...(await cluster.write('behind', 5)))
+    written[2]!.push(...(await writeKeys(cluster, 'behind', 5)))
     await cluster.run(['consume', 'ahead', '--group', 'readers', '--quiet'])
     await cluster.run(['cluster', 'ready', '--wait', '2m'])
     await cluster.brokers[0]!.stop()
     for (const index of [0, 1]) {
       const topic = topics[index]!
-      written[index]!.push(...(await cluster.write(topic, 5)))
+      written[index]!.push(...(await writeKeys(cluster, topic, 5)))
       await cluster.producer.transaction((tx) => tx.send({ topic, key: 'tx', value: 'x' }))
-      await until(async () => (await cluster.records(topic)).length > written[index]!.length)
-      written[index] = await cluster.records(topic)
+      await until(async () => (await readKeys(cluster, topic)).length > written[index]!.length)
+      written[index] = await readKeys(cluster, topic)
       const offset = Number.parseInt(written[index].at(-1)!, 10)
       await until(async () => (await admin.bucket.sync({ topic }))[0]!.remoteEndOffset > offset)
     }
@@ -39,7 +39,7 @@ suite('a recovery of tiered topics', { concurrency: true }, () => {
       '--set',
       each,
     ])
-    const { stderr } = await cluster.run([...recover, ...settings], 1)
+    const { stderr } = await cluster.run([...recover, ...settings], { status: 1 })
     assert.match(stderr, /the bucket may have records of \w+-0 .* no remote\.storage\.url[\s\S]*--ignore-bucket/)
     const { stdout } = await cluster.run([...recover, ...settings, '--set', `remote.storage.url=${cluster.bucketUrl}`])
     assert.match(stdout, /ahead-0 +1 +bucket[\s\S]*behind-0 +1 +replica[\s\S]*compacted-0 +1 +bucket/)
@@ -49,23 +49,23 @@ suite('a recovery of tiered topics', { concurrency: true }, () => {
     await cluster.brokers[0]!.restart()
     await cluster.reconnect()
     for (const [index, topic] of topics.entries()) {
-      assert.deepEqual(await cluster.records(topic), written[index])
-      written[index]!.push(...(await cluster.write(topic, 1)))
+      assert.deepEqual(await readKeys(cluster, topic), written[index])
+      written[index]!.push(...(await writeKeys(cluster, topic, 1)))
     }
     await cluster.run(['bucket', 'sync'])
     await cluster.run(['bucket', 'verify', cluster.bucketUrl, '--deep'])
-    await cluster.waitUntilOffloaded('ahead')
-    assert.deepEqual(await cluster.records('ahead'), written[0])
+    await waitUntilOffloaded(cluster, 'ahead')
+    assert.deepEqual(await readKeys(cluster, 'ahead'), written[0])
     assert.doesNotMatch(await cluster.problems(), /tiered storage/)
   })
 
   test('needs no replica, also for a fork that has copied nothing, but does not pass over an outage', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 2 })
+    await using cluster = await startTiered({ brokerCount: 2 })
     const { admin } = cluster.client
     await admin.balance.pause()
     await admin.drainBroker(1, { force: true })
-    await cluster.createTopic('t', {}, 1)
-    const written = await cluster.write('t', 20)
+    await createTiered(cluster, 't', {}, 1)
+    const written = await writeKeys(cluster, 't', 20)
     cluster.faults.hold(({ kind, key }) => kind === 'put' && key.includes('/topics/fork/'))
     await admin.forkTopic({ source: 't', name: 'fork' })
     await admin.drainBroker(1, { undo: true })
@@ -73,14 +73,14 @@ suite('a recovery of tiered topics', { concurrency: true }, () => {
 
     const recover = ['partition', 'recover', '--lost', '2', '--yes']
     cluster.faults.goDown()
-    assert.match((await cluster.run(recover, 1)).stderr, /cannot be read: the store is down/)
-    assert.match((await cluster.run([...recover, '--ignore-bucket'], 2)).stderr, /would lose all records/)
+    assert.match((await cluster.run(recover, { status: 1 })).stderr, /cannot be read: the store is down/)
+    assert.match((await cluster.run([...recover, '--ignore-bucket'], { status: 2 })).stderr, /would lose all records/)
     cluster.faults.heal()
     await cluster.run(recover)
     for (const topic of ['t', 'fork']) {
-      const later = await cluster.write(topic, 1)
+      const later = await writeKeys(cluster, topic, 1)
       await admin.bucket.sync({ topic })
-      assert.deepEqual(await cluster.records(topic), [...written, ...later])
+      assert.deepEqual(await readKeys(cluster, topic), [...written, ...later])
     }
   })
 })

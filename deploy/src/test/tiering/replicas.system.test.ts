@@ -6,7 +6,14 @@ import { pathToFileURL } from 'node:url'
 import { clientBatch } from '@stratalog/broker/testing'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { produce } from './kafka-reads.ts'
-import { TieredCluster } from './tiered-cluster.ts'
+import {
+  createTiered,
+  readKeys,
+  startTiered,
+  type TieredCluster,
+  waitUntilOffloaded,
+  writeKeys,
+} from './tiering-fixture.ts'
 
 const BROKER_IDS = [1, 2, 3]
 
@@ -16,8 +23,8 @@ async function lead(cluster: TieredCluster, topic: string, brokerId: number): Pr
 
 suite('tiered replicas', { concurrency: true }, () => {
   test('leadership moves back and forth during uploads; every replica trims, and every record is read once', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 3 })
-    await cluster.createTopic('t')
+    await using cluster = await startTiered({ brokerCount: 3 })
+    await createTiered(cluster, 't')
     const written: string[] = []
     for (const held of ['.log', '.json', '.log']) {
       const leaderId = await cluster.leaderId('t')
@@ -25,7 +32,7 @@ suite('tiered replicas', { concurrency: true }, () => {
         brokerId === leaderId && kind === 'put' && key.endsWith(held)
       cluster.faults.requests.length = 0
       const release = cluster.faults.hold(isHeld)
-      written.push(...(await cluster.write('t', 300, 5000)))
+      written.push(...(await writeKeys(cluster, 't', 300, 5000)))
       await until(() => cluster.faults.requests.some(isHeld))
       await lead(cluster, 't', (leaderId % 3) + 1)
       release()
@@ -34,13 +41,13 @@ suite('tiered replicas', { concurrency: true }, () => {
     await until(() => BROKER_IDS.every((brokerId) => cluster.firstSegment(brokerId, 't')! >= end))
     for (const brokerId of BROKER_IDS) {
       await lead(cluster, 't', brokerId)
-      assert.deepEqual(await cluster.records('t'), written)
+      assert.deepEqual(await readKeys(cluster, 't'), written)
     }
   })
 
   test('a new replica copies only the tail, and still knows producers and deletions', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 2 })
-    await cluster.createTopic('t', { 'local.retention.ms': '-1' }, 1)
+    await using cluster = await startTiered({ brokerCount: 2 })
+    await createTiered(cluster, 't', { 'local.retention.ms': '-1' }, 1)
     const source = await cluster.leaderId('t')
     const target = 3 - source
     const batch = (producerEpoch: number, baseSequence: number): Buffer =>
@@ -59,7 +66,7 @@ suite('tiered replicas', { concurrency: true }, () => {
       assert.equal(await produce(kafka, 't', batch(1, 0)), 10, 'a retry gets its first offset')
       assert.equal(await produce(kafka, 't', batch(0, 10)), 'INVALID_PRODUCER_EPOCH')
       assert.deepEqual([await cluster.offset('t', 'earliest'), await cluster.offset('t', 'latest')], [5, 20])
-      assert.equal((await cluster.records('t')).length, 15)
+      assert.equal((await readKeys(cluster, 't')).length, 15)
     }
   })
 
@@ -68,41 +75,41 @@ suite('tiered replicas', { concurrency: true }, () => {
     let strayId = 0
     const strayUrl = pathToFileURL(join(other.path, 'bucket')).href
     const settingsOf = (brokerId: number) => (brokerId === strayId ? { 'remote.storage.url': strayUrl } : {})
-    await using cluster = await TieredCluster.start({ brokerCount: 3, settingsOf })
-    await cluster.createTopic('t')
+    await using cluster = await startTiered({ brokerCount: 3, settingsOf })
+    await createTiered(cluster, 't')
     const leaderId = await cluster.leaderId('t')
     strayId = (leaderId % 3) + 1
     await cluster.brokers[strayId - 1]!.restart()
-    await assert.rejects(cluster.createTopic('u'), {
+    await assert.rejects(createTiered(cluster, 'u'), {
       code: 'INVALID_CONFIG',
       message: /does not see what another broker/,
     })
-    const written = await cluster.write('t', 100)
-    await cluster.waitUntilOffloaded('t')
+    const written = await writeKeys(cluster, 't', 100)
+    await waitUntilOffloaded(cluster, 't')
     await until(async () => /cannot be read, so no segments are removed/.test(await cluster.problems()))
 
     await lead(cluster, 't', strayId)
-    written.push(...(await cluster.write('t', 100)))
+    written.push(...(await writeKeys(cluster, 't', 100)))
     const end = await cluster.offset('t', 'latest')
     await until(async () => (await cluster.offset('t', 'pending')) === end)
     await lead(cluster, 't', leaderId)
-    await cluster.waitUntilOffloaded('t')
+    await waitUntilOffloaded(cluster, 't')
     assert.equal(cluster.firstSegment(strayId, 't'), 0)
-    assert.deepEqual(await cluster.records('t'), written)
+    assert.deepEqual(await readKeys(cluster, 't'), written)
   })
 
   test('idle partitions are only checked after a restart, and nothing is written', async () => {
-    await using cluster = await TieredCluster.start({ brokerCount: 3 })
-    for (const topic of ['empty', 'uploaded', 'busy']) await cluster.createTopic(topic)
-    await cluster.write('uploaded', 10)
+    await using cluster = await startTiered({ brokerCount: 3 })
+    for (const topic of ['empty', 'uploaded', 'busy']) await createTiered(cluster, topic)
+    await writeKeys(cluster, 'uploaded', 10)
     await until(() => BROKER_IDS.every((brokerId) => cluster.firstSegment(brokerId, 'uploaded')! >= 10))
     cluster.faults.requests.length = 0
     await cluster.restart()
     await cluster.leaderId('uploaded')
     // Two uploads of another topic take several ticks.
     for (let count = 0; count < 2; count++) {
-      await cluster.write('busy', 1)
-      await cluster.waitUntilOffloaded('busy')
+      await writeKeys(cluster, 'busy', 1)
+      await waitUntilOffloaded(cluster, 'busy')
     }
     const requests = cluster.faults.requests.filter(({ key }) => !key.includes('/busy/') && !key.includes('/cluster/'))
     assert.ok(requests.every(({ kind }) => kind === 'list' || kind === 'get'))

@@ -5,17 +5,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fetch } from '@stratalog/kafka'
 import { eventually, until } from '@stratalog/test-support'
 import { fetch, listOffset } from './kafka-reads.ts'
-import { TIERED, TieredCluster } from './tiered-cluster.ts'
+import { createTiered, startTiered, TIERED, waitUntilOffloaded, writeKeys } from './tiering-fixture.ts'
 
 const numbersBelow = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
 test('with 2 s per GET, 50 cold partitions all advance within the byte limit, and a hot one is not delayed', async () => {
-  await using cluster = await TieredCluster.start()
+  await using cluster = await startTiered()
   const { admin } = cluster.client
   const partitions = numbersBelow(50)
   await admin.createTopic({ name: 'cold', partitionCount: partitions.length, configs: TIERED })
   await admin.createTopic({ name: 'hot', partitionCount: 1 })
-  await cluster.write('hot', 1)
+  await writeKeys(cluster, 'hot', 1)
   await cluster.producer.sendBatch(
     partitions.map((partition) => ({ topic: 'cold', partition, value: Buffer.alloc(10_000) })),
   )
@@ -42,8 +42,8 @@ test('with 2 s per GET, 50 cold partitions all advance within the byte limit, an
 })
 
 test('1,000 time lookups beside live writes give the offsets of an untiered topic', async () => {
-  await using cluster = await TieredCluster.start()
-  await cluster.createTopic('tiered')
+  await using cluster = await startTiered()
+  await createTiered(cluster, 'tiered')
   await cluster.client.admin.createTopic({ name: 'plain', partitionCount: 1 })
   const firstMs = Date.now() - 3_600_000
   const timestampOf = (index: number): number => firstMs + 10 * index - ((index * 7919) % 500)
@@ -56,14 +56,14 @@ test('1,000 time lookups beside live writes give the offsets of an untiered topi
     for (let first = 0; first < records.length; first += 100)
       await cluster.producer.sendBatch(records.slice(first, first + 100))
   }
-  await cluster.waitUntilOffloaded('tiered')
+  await waitUntilOffloaded(cluster, 'tiered')
   const lookUpAll = async (topic: string): Promise<number[]> => {
     using kafka = await cluster.connectToLeader(topic)
     const offsets: number[] = []
     for (const index of numbersBelow(1000)) {
       const [offset] = await Promise.all([
         listOffset(kafka, topic, firstMs + ((index * 104_729) % 199_000)),
-        cluster.write(topic, 1),
+        writeKeys(cluster, topic, 1),
       ])
       offsets.push(offset)
     }
@@ -73,10 +73,10 @@ test('1,000 time lookups beside live writes give the offsets of an untiered topi
 })
 
 test('10,000 idle partitions and a restart cause no requests but a few checks', async () => {
-  await using cluster = await TieredCluster.start()
+  await using cluster = await startTiered()
   const { admin } = cluster.client
   await admin.createTopic({ name: 'idle', partitionCount: 10_000, configs: TIERED }, { timeoutMs: 300_000 })
-  await cluster.createTopic('busy')
+  await createTiered(cluster, 'busy')
   await cluster.producer.sendBatch(numbersBelow(100).map((partition) => ({ topic: 'idle', partition, value: '' })))
   const isOffloaded = async (): Promise<boolean> =>
     (await admin.bucket.describe({ topic: 'idle' })).partitions
@@ -87,8 +87,8 @@ test('10,000 idle partitions and a restart cause no requests but a few checks', 
   await cluster.restart()
   await eventually(async () => assert.ok(await isOffloaded()), 300_000)
   for (let count = 0; count < 2; count++) {
-    await cluster.write('busy', 1)
-    await cluster.waitUntilOffloaded('busy')
+    await writeKeys(cluster, 'busy', 1)
+    await waitUntilOffloaded(cluster, 'busy')
   }
   const requests = cluster.faults.requests.filter(({ key }) => key.includes('/idle/'))
   assert.ok(requests.every(({ kind }) => kind === 'list' || kind === 'get'))

@@ -15,7 +15,7 @@ import { RECOVERY_ID_GAP } from '@stratalog/registry/state'
 import { until } from '@stratalog/test-support'
 import { avroSchema, issueSchemaId, valueWithSchema } from '../backup/schema-steps.ts'
 import { flipByte, run } from './offline-reads.ts'
-import { TieredCluster } from './tiered-cluster.ts'
+import { createTiered, startTiered, type TieredCluster, writeKeys } from './tiering-fixture.ts'
 
 const RARE_UPLOADS = { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' }
 
@@ -49,16 +49,16 @@ async function savedSchema(
 
 suite('schemas in tiered history', { concurrency: true }, () => {
   test('are uploaded soon after a change and only then, verified, and removed when replaced', async () => {
-    await using cluster = await TieredCluster.start({ settingsOf: () => ({ 'remote.storage.delete.delay.ms': 1000 }) })
+    await using cluster = await startTiered({ settingsOf: () => ({ 'remote.storage.delete.delay.ms': 1000 }) })
     const { admin, schemas } = cluster.client
-    await cluster.createTopic('t', RARE_UPLOADS)
-    await cluster.write('t', 1)
+    await createTiered(cluster, 't', RARE_UPLOADS)
+    await writeKeys(cluster, 't', 1)
     await admin.bucket.sync()
     assert.equal((await manifestOf(cluster)).schemas, undefined)
     await write(cluster, 't', 'first')
     await admin.bucket.sync()
     const first = (await manifestOf(cluster)).schemas!
-    await cluster.createTopic('other', RARE_UPLOADS)
+    await createTiered(cluster, 'other', RARE_UPLOADS)
     await admin.bucket.sync()
     assert.deepEqual((await manifestOf(cluster)).schemas, first)
     assert.equal(cluster.faults.requests.filter(({ kind, key }) => kind === 'put' && key === first.path).length, 1)
@@ -80,11 +80,11 @@ suite('schemas in tiered history', { concurrency: true }, () => {
   })
 
   test('are restored with a gap in the ids, except in their own cluster', async () => {
-    await using source = await TieredCluster.start()
-    await source.createTopic('t', RARE_UPLOADS)
+    await using source = await startTiered()
+    await createTiered(source, 't', RARE_UPLOADS)
     const id = await write(source, 't', 'first')
     await source.run(['bucket', 'sync'])
-    await using target = await TieredCluster.start()
+    await using target = await startTiered()
     for (let count = 0; count < 2; count++) await target.run(['restore', source.bucketUrl])
     assert.deepEqual(await target.client.schemas.schema(id), await source.client.schemas.schema(id))
     assert.equal(await issueSchemaId(target), id + RECOVERY_ID_GAP + 1)
@@ -93,11 +93,11 @@ suite('schemas in tiered history', { concurrency: true }, () => {
   })
 
   test("a replay uses the registry of its topic's cluster, even if another one has reused the cluster id", async () => {
-    await using first = await TieredCluster.start({ settingsOf: () => ({ 'cluster.id': 'prod' }) })
+    await using first = await startTiered({ settingsOf: () => ({ 'cluster.id': 'prod' }) })
     const settingsOf = () => ({ 'cluster.id': 'prod', 'remote.storage.url': first.bucketUrl })
-    await using second = await TieredCluster.start({ settingsOf })
+    await using second = await startTiered({ settingsOf })
     for (const [topic, cluster] of Object.entries({ first, second })) {
-      await cluster.createTopic(topic, RARE_UPLOADS)
+      await createTiered(cluster, topic, RARE_UPLOADS)
       assert.equal(await write(cluster, topic, topic), 1)
       await cluster.run(['bucket', 'sync'])
     }
@@ -107,9 +107,9 @@ suite('schemas in tiered history', { concurrency: true }, () => {
 
   test('survive a new controller that cannot reach the registry, and do not delay its manifest', async () => {
     // Broker 1 is the only controller, and the registry needs both brokers.
-    await using cluster = await TieredCluster.start({ brokerCount: 2 })
+    await using cluster = await startTiered({ brokerCount: 2 })
     const { admin } = cluster.client
-    await cluster.createTopic('t', RARE_UPLOADS)
+    await createTiered(cluster, 't', RARE_UPLOADS)
     const id = await write(cluster, 't', 'first')
     await admin.bucket.sync()
     await Promise.all(cluster.brokers.map((broker) => broker.stop()))

@@ -9,8 +9,7 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { ProcessCluster } from '../cluster/process-cluster.ts'
-import { runCommand } from '../run-command.ts'
-import { TIERED } from './tiered-cluster.ts'
+import { TIERED } from './tiering-fixture.ts'
 
 const CONFIGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   busy: TIERED,
@@ -27,11 +26,11 @@ class Site {
 
   constructor(cluster: ProcessCluster) {
     this.cluster = cluster
-    this.#ids = cluster.brokers.brokers.map((_, index) => index + 1)
+    this.#ids = cluster.ids
   }
 
   async write(topics: readonly string[], prefix: string, count: number): Promise<void> {
-    await using client = createClient({ bootstrap: this.cluster.brokers.bootstrap, logger: SILENT_LOGGER })
+    await using client = createClient({ bootstrap: this.cluster.bootstrap, logger: SILENT_LOGGER })
     await using producer = createProducer(client)
     for (const topic of topics) {
       for (let index = 0; index < count; index++) {
@@ -42,7 +41,7 @@ class Site {
   }
 
   async assertRecords(): Promise<void> {
-    await using client = createClient({ bootstrap: this.cluster.brokers.bootstrap, logger: SILENT_LOGGER })
+    await using client = createClient({ bootstrap: this.cluster.bootstrap, logger: SILENT_LOGGER })
     for (const [topic, expected] of Object.entries(this.expected)) {
       await using consumer = createConsumer(client)
       const found: string[] = []
@@ -54,10 +53,9 @@ class Site {
 
   /** Kills all brokers, calls `act` with each data directory, and starts them again. */
   async whileDown(act: (dataDir: string) => void): Promise<void> {
-    const { brokers } = this.cluster
-    await Promise.all(this.#ids.map((id) => brokers.broker(id).kill()))
+    await Promise.all(this.#ids.map((id) => this.cluster.broker(id).kill()))
     for (const id of this.#ids) act(this.cluster.dataDir(id))
-    await Promise.all(this.#ids.map((id) => brokers.restart(id)))
+    await Promise.all(this.#ids.map((id) => this.cluster.restart(id)))
   }
 
   async waitUntilOffloaded(topic: string): Promise<void> {
@@ -66,15 +64,11 @@ class Site {
       readdirSync(join(this.cluster.dataDir(id), 'topics', `${topic}-0`))
         .filter((name) => name.endsWith('.log'))
         .every((name) => Number.parseInt(name, 10) > lastOffset)
-    await this.cluster.until(
-      async () => this.#ids.every(isOffloaded),
-      () => `${topic} stays on disk`,
-    )
+    await this.cluster.until(async () => this.#ids.every(isOffloaded), `${topic} stays on disk`)
   }
 
-  async run(args: readonly string[], expectedStatus = 0): Promise<string> {
-    const { status, stdout, stderr } = await runCommand(args, { bootstrap: this.cluster.brokers.bootstrap })
-    assert.equal(status, expectedStatus, `${stdout}${stderr}`)
+  async run(args: readonly string[], status = 0): Promise<string> {
+    const { stdout, stderr } = await this.cluster.run(args, { status })
     return `${stdout}${stderr}`
   }
 }
@@ -104,7 +98,7 @@ test('a recovery keeps a restored log, although the bucket has a longer one', { 
   await site.whileDown(restoreSnapshot)
   site.expected = saved
   await site.write(['busy'], 'new', 5)
-  await cluster.brokers.broker(2).kill()
+  await cluster.broker(2).kill()
   assert.match(await site.run(['partition', 'recover', 'busy', '--lost', '2', '--yes']), /busy-0 +1 +replica/)
   await site.assertRecords()
 })
@@ -147,7 +141,7 @@ for (const brokerCount of [1, 3]) {
     await site.run(['bucket', 'sync'])
     await cluster.until(
       async () => !manifests.some((key) => existsSync(join(bucket.path, key))),
-      () => 'the manifests of the snapshots are not swept',
+      'the manifests of the snapshots are not swept',
     )
     await site.whileDown(restoreSnapshot)
     site.expected = saved
