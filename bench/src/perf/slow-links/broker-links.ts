@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { createProducer, type Producer } from '@stratalog/producer'
-import { ChaosCluster } from '../../verify/chaos/broker/chaos-cluster.ts'
+import { type ChaosCluster, startChaosCluster } from '../../verify/chaos/broker/chaos-cluster.ts'
 import { waitForHealth } from '../../verify/chaos/broker/cluster-health.ts'
 import { faultsBetween } from '../../verify/chaos/network/link-rules.ts'
 import { percentile } from '../results/statistics.ts'
@@ -35,7 +35,7 @@ export async function measureBrokerLinks(
   await mkdir(directory, { recursive: true })
   try {
     const options = { brokerCount: 3, directory, hasProxy: roundTripMs > 0 }
-    await using cluster = await ChaosCluster.start(options)
+    await using cluster = await startChaosCluster(options)
     await cluster.proxy?.setRules(faultsBetween(cluster.ids, cluster.ids, { delayMs: roundTripMs / 2 }))
     await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
     await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)

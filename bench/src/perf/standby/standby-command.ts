@@ -5,8 +5,9 @@ import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, InvalidArgumentError } from 'commander'
+import type { BenchCluster } from '../../verify/chaos/broker/bench-cluster.ts'
 import { percentile } from '../results/statistics.ts'
-import { MeasuredCluster } from './measured-cluster.ts'
+import { lagMsOf, logBytesOf, type Sender, senderOf, startMeasured, waitForStandby } from './measured-topic.ts'
 import { SiteLink } from './site-link.ts'
 
 interface Flags {
@@ -51,61 +52,60 @@ async function run(flags: Flags): Promise<void> {
 
 async function measure({ roundTrip, rate, seconds }: Flags, directory: string): Promise<void> {
   using link = await SiteLink.create(roundTrip)
-  await using plain = new MeasuredCluster(join(directory, 'plain'), 9400, null)
-  await using sites = new MeasuredCluster(join(directory, 'sites'), 9500, link)
-  const clusters = [plain, sites] as const
-  for (const cluster of clusters) await cluster.start()
-  await applyLoad(clusters, rate, seconds / 3)
-  await sites.waitForStandby()
+  await using plain = await startMeasured(join(directory, 'plain'), 9400, null)
+  await using sites = await startMeasured(join(directory, 'sites'), 9500, link)
+  const senders = [senderOf(plain), senderOf(sites)] as const
+  await applyLoad(senders, rate, seconds / 3)
+  await waitForStandby(sites)
   console.log('| measure | result | limit |\n| --- | --- | --- |')
 
-  const start = { linkBytes: link.sentBytes(), logBytes: await sites.logBytes() }
-  reportLatency('up', await applyLoad(clusters, rate, seconds))
-  await sites.waitForStandby()
-  const steadyRatio = (link.sentBytes() - start.linkBytes) / ((await sites.logBytes()) - start.logBytes)
+  const start = { linkBytes: link.sentBytes(), logBytes: await logBytesOf(sites) }
+  reportLatency('up', await applyLoad(senders, rate, seconds))
+  await waitForStandby(sites)
+  const steadyRatio = (link.sentBytes() - start.linkBytes) / ((await logBytesOf(sites)) - start.logBytes)
   report('link bytes per log byte, steady', steadyRatio, LINK_RATIO_MAX)
 
   // Status requests would burden only one cluster, so the lag has a phase of its own.
-  const [lagsMs] = await Promise.all([sampleLag(sites, seconds / 4), applyLoad(clusters, rate, seconds / 4)])
+  const [lagsMs] = await Promise.all([sampleLag(sites, seconds / 4), applyLoad(senders, rate, seconds / 4)])
   report(`greatest lag in ms (median ${percentile(lagsMs, 0.5)})`, Math.max(...lagsMs), LAG_MS_MAX)
-  await sites.waitForStandby()
+  await waitForStandby(sites)
 
-  const replicatedBytes = await sites.logBytes()
+  const replicatedBytes = await logBytesOf(sites)
   link.setUp(false)
-  reportLatency('down', await applyLoad(clusters, rate, seconds))
-  const backlogBytes = (await sites.logBytes()) - replicatedBytes
+  reportLatency('down', await applyLoad(senders, rate, seconds))
+  const backlogBytes = (await logBytesOf(sites)) - replicatedBytes
   const restored = { linkBytes: link.sentBytes(), atMs: performance.now() }
   link.setUp(true)
-  await sites.waitForStandby()
+  await waitForStandby(sites)
   const catchUp = `${(backlogBytes / 1e6).toFixed(1)} MB in ${((performance.now() - restored.atMs) / 1000).toFixed(1)} s`
   const catchUpRatio = (link.sentBytes() - restored.linkBytes) / backlogBytes
   report(`link bytes per log byte, catching up ${catchUp}`, catchUpRatio, LINK_RATIO_MAX)
 }
 
 /** Sends records at Poisson-distributed times, and returns their latencies in ms. */
-async function applyLoad(clusters: Pair<MeasuredCluster>, rate: number, seconds: number): Promise<Pair<number[]>> {
+async function applyLoad(senders: Pair<Sender>, rate: number, seconds: number): Promise<Pair<number[]>> {
   const latenciesMs: Pair<number[]> = [[], []]
   const sends: Promise<unknown>[] = []
   const errors: unknown[] = []
-  const meanGapMs = 1000 / (clusters.length * rate)
+  const meanGapMs = 1000 / (senders.length * rate)
   const endMs = performance.now() + seconds * 1000
   for (let dueMs = performance.now(); dueMs < endMs; dueMs += meanGapMs * -Math.log(1 - Math.random())) {
     while (performance.now() < dueMs) await sleep(Math.max(1, dueMs - performance.now()))
     const index = Math.random() < 0.5 ? 0 : 1
     const record = (): number => latenciesMs[index].push(performance.now() - dueMs)
-    sends.push(clusters[index].send().then(record, (error: unknown) => errors.push(error)))
+    sends.push(senders[index]().then(record, (error: unknown) => errors.push(error)))
   }
   await Promise.all(sends)
   if (errors.length > 0) throw errors[0]
   return latenciesMs
 }
 
-async function sampleLag(cluster: MeasuredCluster, seconds: number): Promise<number[]> {
+async function sampleLag(cluster: BenchCluster, seconds: number): Promise<number[]> {
   const lagsMs: number[] = []
   const endMs = performance.now() + seconds * 1000
   while (performance.now() < endMs) {
     await sleep(LAG_INTERVAL_MS)
-    lagsMs.push(await cluster.lagMs())
+    lagsMs.push(await lagMsOf(cluster))
   }
   return lagsMs
 }

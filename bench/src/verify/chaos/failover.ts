@@ -5,7 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { percentile } from '../../perf/results/statistics.ts'
-import { ChaosCluster } from './broker/chaos-cluster.ts'
+import { type ChaosCluster, startChaosCluster } from './broker/chaos-cluster.ts'
 import { waitForHealth } from './broker/cluster-health.ts'
 import { renderGaps } from './gap-histogram.ts'
 import { Probe } from './workload/probe.ts'
@@ -33,7 +33,7 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
   const { directory, brokerCount, rounds, log } = options
   await rm(directory, { recursive: true, force: true })
   await mkdir(directory, { recursive: true })
-  await using cluster = await ChaosCluster.start({ brokerCount, directory, hasProxy: false })
+  await using cluster = await startChaosCluster({ brokerCount, directory, hasProxy: false })
   const { admin } = cluster.client
   await admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: Math.min(3, brokerCount) })
   await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)

@@ -13,9 +13,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '@stratalog/broker/testing'
 import { isStratalogError } from '@stratalog/client'
 import type { FaultEvent } from '../history/index.ts'
-import { ChaosCluster, type ChaosClusterOptions } from './broker/chaos-cluster.ts'
+import type { BenchCluster } from './broker/bench-cluster.ts'
+import { type ChaosCluster, type ChaosClusterOptions, startChaosCluster } from './broker/chaos-cluster.ts'
 import { pollUntilHealthy, type Recovery, type WatchedPartition } from './broker/cluster-health.ts'
-import type { RunCluster } from './broker/run-cluster.ts'
 import type { FaultContext, FaultKind } from './nemesis/fault.ts'
 import { type PlannedFault, planFaults } from './nemesis/faults.ts'
 import { ClientProcess } from './workload/client-process.ts'
@@ -71,7 +71,7 @@ type NewJob<Job = ClientWorkload> = Job extends ClientWorkload ? Omit<Job, 'boot
 
 const PROBLEMS_SHOWN_MAX = 5
 
-export class FaultRun<Cluster extends RunCluster = ChaosCluster> implements AsyncDisposable {
+export class FaultRun<Cluster extends BenchCluster = ChaosCluster> implements AsyncDisposable {
   readonly problems: string[] = []
   readonly #options: FaultRunOptions
   readonly #partitions: readonly WatchedPartition[]
@@ -96,11 +96,11 @@ export class FaultRun<Cluster extends RunCluster = ChaosCluster> implements Asyn
     cluster: Omit<ChaosClusterOptions, 'brokerCount' | 'directory'>,
   ): Promise<FaultRun> {
     const { directory, brokerCount } = options
-    return FaultRun.startWith(options, partitions, () => ChaosCluster.start({ ...cluster, brokerCount, directory }))
+    return FaultRun.startWith(options, partitions, () => startChaosCluster({ ...cluster, brokerCount, directory }))
   }
 
   /** Like {@link start}, with another kind of cluster. */
-  static async startWith<Cluster extends RunCluster>(
+  static async startWith<Cluster extends BenchCluster>(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],
     startCluster: () => Promise<Cluster>,

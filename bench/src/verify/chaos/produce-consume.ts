@@ -1,6 +1,7 @@
 /** The workload of plain producers and consumers: its topics, its client processes, and the final reads. */
+
+import type { BenchCluster } from './broker/bench-cluster.ts'
 import { partitionsOf } from './broker/cluster-health.ts'
-import type { RunCluster } from './broker/run-cluster.ts'
 import type { FaultRun } from './fault-run.ts'
 import type { LibraryName } from './libraries/client-library.ts'
 import type { ClientProcess } from './workload/client-process.ts'
@@ -24,7 +25,7 @@ export const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partition
   (each, number) => ({ number, ...each }),
 )
 
-export async function createTopics(run: FaultRun<RunCluster>): Promise<void> {
+export async function createTopics(run: FaultRun<BenchCluster>): Promise<void> {
   const replicationFactor = Math.min(3, run.cluster.ids.length)
   for (const { name, partitionCount, segmentBytes } of TOPICS) {
     const configs = { 'segment.bytes': String(segmentBytes), 'max.message.bytes': String(RECORD_BYTES_MAX) }
@@ -36,7 +37,7 @@ export async function createTopics(run: FaultRun<RunCluster>): Promise<void> {
 }
 
 export async function startClients(
-  run: FaultRun<RunCluster>,
+  run: FaultRun<BenchCluster>,
   load: ClientLoad,
 ): Promise<[writers: ClientProcess[], readers: ClientProcess[]]> {
   const { libraries = ['stratalog'] } = load
@@ -76,7 +77,7 @@ export async function startClients(
 }
 
 /** Reads all partitions from offset 0 to their end, into the history `final`. */
-export async function readEverything(run: FaultRun<RunCluster>, timeoutMs: number): Promise<void> {
+export async function readEverything(run: FaultRun<BenchCluster>, timeoutMs: number): Promise<void> {
   run.log('final reads')
   await run.runAndRecordFailure('final reads', async () => {
     const job = { kind: 'final-read', partitions: PARTITIONS, consumer: 9, timeoutMs } as const

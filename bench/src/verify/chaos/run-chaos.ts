@@ -9,7 +9,8 @@
  */
 import { join } from 'node:path'
 import { seededRandom } from '@stratalog/broker/testing'
-import type { RunCluster } from './broker/run-cluster.ts'
+import type { BenchCluster } from './broker/bench-cluster.ts'
+import { preserveDiskContents } from './broker/chaos-cluster.ts'
 import { type FaultPlan, FaultRun, type FaultRunOptions, type FaultRunReport } from './fault-run.ts'
 import { IdlePartitions, type IdleReport } from './idle-partitions.ts'
 import { chooseFaults, FAULTS_BY_NAME } from './nemesis/faults.ts'
@@ -51,7 +52,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 type ChaosRunOptions = Omit<ChaosOptions, 'lossyChance' | 'diskBytes'>
 
 /** Runs the clients through a plan of faults on a started cluster, and checks the outcome. */
-export class ChaosRun<Cluster extends RunCluster> {
+export class ChaosRun<Cluster extends BenchCluster> {
   readonly #options: ChaosRunOptions
   readonly #run: FaultRun<Cluster>
   readonly #history: HistoryFile
@@ -145,7 +146,10 @@ export class ChaosRun<Cluster extends RunCluster> {
     let comparedBytes = 0
     for (const { number, topic, partition } of PARTITIONS) {
       const replicas = (replicaIds.get(number) ?? []).map((brokerId) => {
-        return { brokerId, directory: join(cluster.dataDirOf(brokerId), 'topics', `${topic}-${partition}`) }
+        return {
+          brokerId,
+          directory: join(cluster.broker(brokerId).dataDirOf(brokerId), 'topics', `${topic}-${partition}`),
+        }
       })
       if (replicas.length === 0) problems.push(`${topic}-${partition}: its replicas are not known`)
       const compared = await compareReplicas(replicas, finalHighWatermarks.get(number) ?? 0)
@@ -154,7 +158,7 @@ export class ChaosRun<Cluster extends RunCluster> {
       comparedBytes += compared.comparedBytes
     }
     const report: FaultRunReport = this.#run.report(verdict.valid)
-    if (!report.valid) await cluster.preserveDiskContents?.()
+    if (!report.valid) await preserveDiskContents(cluster)
     const found = { verdict, faults, recoveriesMs: this.#recoveriesMs, notes: this.#clientCounters }
     return { ...report, ...found, comparedBatches, comparedBytes }
   }

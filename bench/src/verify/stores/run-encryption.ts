@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { extname, join } from 'node:path'
 import { assumeRole, listEncryption, S3_TEST_ENV } from '@stratalog/bucket/testing'
-import { ChaosCluster } from '../chaos/broker/chaos-cluster.ts'
+import { type ChaosCluster, startChaosCluster } from '../chaos/broker/chaos-cluster.ts'
 import { runCli } from '../chaos/recovery/cli-process.ts'
 import { Report } from '../kafka-compat/report.ts'
 import { DOMAIN, HOST, KMS_KEY_ID } from './server-programs.ts'
@@ -130,7 +130,7 @@ function assertAllValues(output: string): void {
 
 function startBroker({ name, directory, options, env }: Scenario, prefix: string): Promise<ChaosCluster> {
   const entries = Object.entries({ ...options, url: `s3://${BUCKET}/${name}/${prefix}` })
-  return ChaosCluster.start({
+  return startChaosCluster({
     brokerCount: 1,
     directory: join(directory, prefix),
     hasProxy: false,

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, createClient, isStratalogError, type PartitionDescription } from '@stratalog/client'
-import type { ChaosCluster } from '../broker/chaos-cluster.ts'
+import { type ChaosCluster, replaceBroker } from '../broker/chaos-cluster.ts'
 import { clusterProblems, type WatchedPartition } from '../broker/cluster-health.ts'
 import { ChangeCounts, type ChangeKind, type Outcome } from './change-counts.ts'
 
@@ -116,7 +116,7 @@ export class Operator {
       if (description === null || description.brokers.some((each) => each.brokerId === brokerId)) continue
       this.#mayLeave.delete(brokerId)
       const newId = random() < 0.5 ? brokerId : Math.max(...this.#cluster.ids) + 1
-      await this.#cluster.replaceBroker(brokerId, newId)
+      await replaceBroker(this.#cluster, brokerId, newId)
       this.counts.add('new-broker', 'accepted')
       this.#log(`  broker ${brokerId} was removed; broker ${newId} has joined with an empty data directory`)
     }

@@ -9,6 +9,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { DiskFaults, PowerLossReport } from '@stratalog/broker/testing'
+import type { BenchBroker } from './bench-cluster.ts'
 import type { BrokerCommand, BrokerMessage, BrokerSpec } from './broker-messages.ts'
 
 export interface ChaosBrokerOptions {
@@ -17,12 +18,13 @@ export interface ChaosBrokerOptions {
   readonly logPath: string
   /** `host:port` for clients. */
   readonly address: string
+  /** In addition to the id, the data directory and the address. */
   readonly settings: Readonly<Record<string, string>>
   /** Called at each start. Returns whether the new process's disk loses unsynced data in a simulated power loss. */
-  readonly shouldUseLossyDisk: () => boolean
+  readonly shouldUseLossyDisk?: (() => boolean) | undefined
   readonly startTimeoutMs: number
   /** Additional environment variables. */
-  readonly environment: Readonly<Record<string, string>>
+  readonly environment?: Readonly<Record<string, string>> | undefined
   /** A command that executes the broker's command in its own process, such as `nsenter`. Default: none. */
   readonly launcher?: readonly string[]
   readonly onUnexpectedExit: (description: string) => void
@@ -32,8 +34,10 @@ const STOP_TIMEOUT_MS = 30_000
 /** `.ts` when running from source, `.js` when compiled. */
 const EXTENSION = import.meta.filename.slice(-3)
 
-export class ChaosBroker {
+export class ChaosBroker implements BenchBroker {
   readonly options: ChaosBrokerOptions
+  readonly brokerIds: readonly number[]
+  readonly address: string
   #child: ChildProcess | null = null
   #state: 'running' | 'paused' | 'down' = 'down'
   #diskFaults: DiskFaults = {}
@@ -41,6 +45,8 @@ export class ChaosBroker {
 
   constructor(options: ChaosBrokerOptions) {
     this.options = options
+    this.brokerIds = [options.brokerId]
+    this.address = options.address
   }
 
   get brokerId(): number {
@@ -53,6 +59,10 @@ export class ChaosBroker {
 
   get isRunning(): boolean {
     return this.#state === 'running'
+  }
+
+  dataDirOf(): string {
+    return this.options.dataDir
   }
 
   /** Resolves when the broker is ready; does nothing if it is already running. Throws if startup fails or times out. */
@@ -103,6 +113,11 @@ export class ChaosBroker {
     this.#state = 'running'
   }
 
+  async endFaults(): Promise<void> {
+    this.resume()
+    await this.setDiskFaults({})
+  }
+
   /** Sets the broker's disk faults, which also apply after restarts. */
   async setDiskFaults(faults: DiskFaults): Promise<void> {
     this.#diskFaults = faults
@@ -136,8 +151,13 @@ export class ChaosBroker {
     const { options } = this
     mkdirSync(dirname(options.logPath), { recursive: true })
     const log = openSync(options.logPath, 'a')
-    const deletedFilesDir = options.shouldUseLossyDisk() ? `${options.dataDir}.attic` : null
-    const spec: BrokerSpec = { settings: options.settings, deletedFilesDir, diskFaults: this.#diskFaults }
+    const deletedFilesDir = options.shouldUseLossyDisk?.() ? `${options.dataDir}.attic` : null
+    const identity = { 'broker.id': String(this.brokerId), 'data.dir': options.dataDir, listen: options.address }
+    const spec: BrokerSpec = {
+      settings: { ...identity, ...options.settings },
+      deletedFilesDir,
+      diskFaults: this.#diskFaults,
+    }
     const main = fileURLToPath(new URL(`./broker-main${EXTENSION}`, import.meta.url))
     const conditions = EXTENSION === '.ts' ? ['--conditions=typescript-source'] : []
     const [command, ...args] = [

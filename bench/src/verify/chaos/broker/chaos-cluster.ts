@@ -9,14 +9,14 @@
  * Clients bypass the proxy, so a broker that is cut off from its peers still receives their requests.
  */
 import { cp, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { mountSmallDisk, unmountSmallDisk } from '@stratalog/broker/testing'
-import { type Client, createClient } from '@stratalog/client'
-import { invariant } from '@stratalog/proto'
 import { freePorts } from 'stratalog'
 import { ProxyProcess } from '../network/proxy-process.ts'
+import { BenchCluster } from './bench-cluster.ts'
 import { ChaosBroker } from './chaos-broker.ts'
-import type { RunCluster } from './run-cluster.ts'
+
+export type ChaosCluster = BenchCluster<ChaosBroker>
 
 export interface ChaosClusterOptions {
   readonly brokerCount: number
@@ -37,55 +37,31 @@ export interface ChaosClusterOptions {
 const HOST = '127.0.0.1'
 const START_TIMEOUT_MS = 180_000
 
-export class ChaosCluster implements RunCluster {
-  #brokers: readonly ChaosBroker[]
-  readonly proxy: ProxyProcess | null
-  readonly client: Client
-  readonly bootstrap: string
-  /** Descriptions of unexpected broker exits. */
-  readonly unexpectedExits: readonly string[]
-  /** Whether each broker has its own mounted disk of `diskBytes`. */
-  readonly hasSmallDisks: boolean
-  readonly #mountPoints: string[] = []
+export const CHAOS_CLIENT = { clientId: 'chaos', requestTimeoutMs: 10_000 } as const
 
-  private constructor(
-    brokers: readonly ChaosBroker[],
-    proxy: ProxyProcess | null,
-    unexpectedExits: string[],
-    hasSmallDisks: boolean,
-  ) {
-    this.#brokers = brokers
-    this.proxy = proxy
-    this.unexpectedExits = unexpectedExits
-    this.hasSmallDisks = hasSmallDisks
-    this.bootstrap = brokers.map(({ options }) => options.address).join(',')
-    this.client = createClient({ bootstrap: this.bootstrap, clientId: 'chaos', requestTimeoutMs: 10_000 })
-  }
-
-  static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const { brokerCount, directory, hasProxy, controllerCount = brokerCount } = options
+export function startChaosCluster(options: ChaosClusterOptions): Promise<ChaosCluster> {
+  const { brokerCount, directory, hasProxy, controllerCount = brokerCount, diskBytes = null } = options
+  return BenchCluster.start<ChaosBroker>(directory, async (cluster) => {
     const ports = await freePorts(brokerCount * 2)
     const ids = Array.from({ length: brokerCount }, (_, index) => index + 1)
     const peerPorts = Object.fromEntries(ids.map((id) => [id, ports[brokerCount + id - 1]!]))
     const targets = ids.map((brokerId) => ({ brokerId, listenPort: 0, port: peerPorts[brokerId]! }))
     const proxied = hasProxy ? await ProxyProcess.start(targets) : null
+    cluster.proxy = proxied?.proxy ?? null
+    cluster.clientOptions = CHAOS_CLIENT
+    cluster.resources.defer(async () => {
+      await proxied?.proxy.stop()
+      for (const dataDir of cluster.mountPoints.splice(0)) await unmountSmallDisk(dataDir)
+    })
     const advertisedPorts = proxied?.ports ?? peerPorts
     const controllerIds = ids.slice(0, controllerCount)
     const controllers = controllerIds.map((id) => `${id}@${HOST}:${advertisedPorts[id]}`).join(',')
     const seeds = controllerIds.map((id) => `${HOST}:${advertisedPorts[id]}`).join(',')
-    const unexpectedExits: string[] = []
-    const brokers = ids.map((id) => {
-      const dataDir = join(directory, `broker-${id}`)
-      const address = `${HOST}:${ports[id - 1]}`
-      return new ChaosBroker({
-        brokerId: id,
-        dataDir,
-        logPath: join(directory, 'logs', `broker-${id}.log`),
-        address,
+    for (const id of ids) {
+      const broker = new ChaosBroker({
+        ...identityOf(directory, id),
+        address: `${HOST}:${ports[id - 1]}`,
         settings: {
-          'broker.id': String(id),
-          'data.dir': dataDir,
-          listen: address,
           'peer.listen': `${HOST}:${peerPorts[id]}`,
           'peer.advertised': `${HOST}:${advertisedPorts[id]}`,
           ...(id > controllerCount ? { join: seeds } : brokerCount > 1 ? { controllers } : {}),
@@ -93,112 +69,58 @@ export class ChaosCluster implements RunCluster {
           'shutdown.grace.ms': '5000',
           ...options.settings,
         },
-        shouldUseLossyDisk: options.losesUnsyncedData ?? (() => false),
+        shouldUseLossyDisk: options.losesUnsyncedData,
         startTimeoutMs: START_TIMEOUT_MS,
-        environment: options.environmentFor?.(`broker-${id}`) ?? {},
-        onUnexpectedExit: (message) => unexpectedExits.push(message),
+        environment: options.environmentFor?.(`broker-${id}`),
+        onUnexpectedExit: (message) => cluster.unexpectedExits.push(message),
       })
-    })
-    const diskBytes = options.diskBytes ?? null
-    const cluster = new ChaosCluster(brokers, proxied?.proxy ?? null, unexpectedExits, diskBytes !== null)
-    try {
-      if (diskBytes !== null) await cluster.#mountDisks(diskBytes)
-      await Promise.all(brokers.map((broker) => broker.start()))
-    } catch (error) {
-      await cluster[Symbol.asyncDispose]()
-      throw error
+      cluster.add(broker)
+      if (diskBytes === null) continue
+      await mountSmallDisk(broker.options.dataDir, diskBytes)
+      cluster.mountPoints.push(broker.options.dataDir)
     }
-    return cluster
-  }
+    await cluster.startBrokers()
+  })
+}
 
-  get brokers(): readonly ChaosBroker[] {
-    return this.#brokers
-  }
+/**
+ * Starts a broker with an empty data directory at the addresses of one that has left the cluster. The data of the
+ * last such broker is kept in `DIR/removed-broker`.
+ */
+export async function replaceBroker(cluster: ChaosCluster, removedId: number, brokerId: number): Promise<void> {
+  const removed = cluster.broker(removedId)
+  await removed.kill()
+  const kept = join(cluster.directory, 'removed-broker')
+  await rm(kept, { recursive: true, force: true })
+  await rename(removed.options.dataDir, kept)
+  const seeds = cluster.brokers
+    .filter((each) => each !== removed)
+    .map((each) => each.options.settings['peer.advertised'])
+  const { controllers: _, ...settings } = removed.options.settings
+  const broker = new ChaosBroker({
+    ...removed.options,
+    ...identityOf(cluster.directory, brokerId),
+    settings: { ...settings, join: seeds.join(',') },
+  })
+  cluster.add(broker, removedId)
+  await cluster.proxy?.renameTarget(removedId, brokerId)
+  await broker.start()
+}
 
-  get ids(): number[] {
-    return this.brokers.map(({ brokerId }) => brokerId)
+/**
+ * Replaces each mounted test disk with a plain directory that holds a copy of its content. The disks themselves
+ * disappear when the run ends.
+ */
+export async function preserveDiskContents({ mountPoints }: BenchCluster): Promise<void> {
+  for (const dataDir of mountPoints.splice(0)) {
+    await cp(dataDir, `${dataDir}.kept`, { recursive: true })
+    await unmountSmallDisk(dataDir)
+    await rm(dataDir, { recursive: true })
+    await rename(`${dataDir}.kept`, dataDir)
   }
+}
 
-  broker(brokerId: number): ChaosBroker {
-    const broker = this.brokers.find((each) => each.brokerId === brokerId)
-    invariant(broker !== undefined, () => `there is no broker ${brokerId}`)
-    return broker
-  }
-
-  dataDirOf(brokerId: number): string {
-    return this.broker(brokerId).options.dataDir
-  }
-
-  async leaderOf(topic: string, partition: number): Promise<number | null> {
-    const [metadata] = await this.client.admin.describeTopics([topic])
-    return metadata?.partitions.find((each) => each.partition === partition)?.leaderId ?? null
-  }
-
-  /**
-   * Starts a broker with an empty data directory at the addresses of one that has left the cluster. The data of the
-   * last such broker is kept in `DIR/removed-broker`.
-   */
-  async replaceBroker(removedId: number, brokerId: number): Promise<void> {
-    const removed = this.broker(removedId)
-    await removed.kill()
-    const directory = dirname(removed.options.dataDir)
-    await rm(join(directory, 'removed-broker'), { recursive: true, force: true })
-    await rename(removed.options.dataDir, join(directory, 'removed-broker'))
-    const dataDir = join(directory, `broker-${brokerId}`)
-    const seeds = this.#brokers
-      .filter((each) => each !== removed)
-      .map((each) => each.options.settings['peer.advertised'])
-    const { controllers: _, ...settings } = removed.options.settings
-    const broker = new ChaosBroker({
-      ...removed.options,
-      brokerId,
-      dataDir,
-      logPath: join(directory, 'logs', `broker-${brokerId}.log`),
-      settings: { ...settings, 'broker.id': String(brokerId), 'data.dir': dataDir, join: seeds.join(',') },
-    })
-    this.#brokers = this.#brokers.map((each) => (each === removed ? broker : each))
-    await this.proxy?.renameTarget(removedId, brokerId)
-    await broker.start()
-  }
-
-  /** Ends all faults of processes, network and disks. */
-  async heal(): Promise<void> {
-    await this.proxy?.setRules([])
-    for (const broker of this.brokers) {
-      broker.resume()
-      await broker.setDiskFaults({})
-    }
-    await Promise.all(this.brokers.map((broker) => broker.start()))
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.brokers.map((broker) => broker.stop()))
-  }
-
-  /**
-   * Replaces each mounted test disk with a plain directory that holds a copy of its content. The disks themselves
-   * disappear when the run ends.
-   */
-  async preserveDiskContents(): Promise<void> {
-    for (const dataDir of this.#mountPoints.splice(0)) {
-      await cp(dataDir, `${dataDir}.kept`, { recursive: true })
-      await unmountSmallDisk(dataDir)
-      await rm(dataDir, { recursive: true })
-      await rename(`${dataDir}.kept`, dataDir)
-    }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.client.close()
-    await Promise.all(this.brokers.map((broker) => broker.kill()))
-    await this.proxy?.stop()
-    for (const directory of this.#mountPoints.splice(0)) await unmountSmallDisk(directory)
-  }
-
-  async #mountDisks(diskBytes: number): Promise<void> {
-    for (const { options } of this.brokers) {
-      await mountSmallDisk(options.dataDir, diskBytes)
-      this.#mountPoints.push(options.dataDir)
-    }
-  }
+function identityOf(directory: string, brokerId: number) {
+  const name = `broker-${brokerId}`
+  return { brokerId, dataDir: join(directory, name), logPath: join(directory, 'logs', `${name}.log`) }
 }

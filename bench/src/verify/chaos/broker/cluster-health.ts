@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PartitionDescription } from '@stratalog/client'
-import type { RunCluster } from './run-cluster.ts'
+import type { BenchCluster } from './bench-cluster.ts'
 
 export interface WatchedPartition {
   readonly topic: string
@@ -21,7 +21,7 @@ const CALL_TIMEOUT_MS = 5000
 
 /** Describes the cluster's problems; empty if it is healthy. */
 export async function clusterProblems(
-  cluster: RunCluster,
+  cluster: BenchCluster,
   partitions: readonly WatchedPartition[],
 ): Promise<readonly string[]> {
   const { admin } = cluster.client
@@ -74,7 +74,7 @@ export interface Recovery {
 
 /** Waits until the cluster is healthy. Throws after `timeoutMs`. */
 export async function waitForHealth(
-  cluster: RunCluster,
+  cluster: BenchCluster,
   partitions: readonly WatchedPartition[],
   timeoutMs: number,
 ): Promise<void> {
@@ -84,7 +84,7 @@ export async function waitForHealth(
 
 /** Polls until the cluster is healthy or `timeoutMs` has passed, and returns the outcome without throwing. */
 export async function pollUntilHealthy(
-  cluster: RunCluster,
+  cluster: BenchCluster,
   partitions: readonly WatchedPartition[],
   timeoutMs: number,
 ): Promise<Recovery> {

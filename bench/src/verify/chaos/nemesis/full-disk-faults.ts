@@ -38,8 +38,8 @@ export const FULL_DISK_FAULTS = {
  * Keeps a broker's disk full.
  * @returns a function that frees the space again
  */
-async function keepDiskFull({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promise<() => Promise<void>> {
-  if (!hasSmallDisks) {
+async function keepDiskFull({ mountPoints }: ChaosCluster, broker: ChaosBroker): Promise<() => Promise<void>> {
+  if (mountPoints.length === 0) {
     await broker.setDiskFaults({ isFull: true })
     return () => broker.setDiskFaults({})
   }

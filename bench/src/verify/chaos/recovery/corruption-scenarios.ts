@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Host } from './host.ts'
 import { PARTITION_COUNT, type RecordLedger, TOPIC } from './record-ledger.ts'
-import type { RecoveryCluster } from './recovery-cluster.ts'
+import { follow, newHost, type RecoveryCluster } from './recovery-cluster.ts'
 import { flipBit, segmentPaths } from './segment-files.ts'
 
 const BROKER_DOWN = 'StratalogBrokerDown'
@@ -12,8 +12,8 @@ type RepairCheck = () => Promise<boolean>
 
 /** One of three hosts is destroyed, and another restarts with a flipped bit in every partition. */
 export async function hostLostAndBitFlipped(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
-  const corrupt = cluster.host(2)
-  await Promise.all([cluster.host(1).destroy(), corrupt.kill()])
+  const corrupt = cluster.broker(2)
+  await Promise.all([cluster.broker(1).destroy(), corrupt.kill()])
   const repairChecks = await flipInEveryPartition(corrupt, 0.5)
   corrupt.start()
   await cluster.waitForBrokers(2)
@@ -21,26 +21,26 @@ export async function hostLostAndBitFlipped(cluster: RecoveryCluster, ledger: Re
   await ledger.verify()
   await waitForRepairs(cluster, repairChecks)
 
-  assert.match(await cluster.follow({ heading: BROKER_DOWN, step: 1 }), /^ *1 .* unreachable/m)
-  const replacement = await cluster.newHost(4)
+  assert.match(await follow(cluster, { heading: BROKER_DOWN, step: 1 }), /^ *1 .* unreachable/m)
+  const replacement = await newHost(cluster, 4)
   replacement.start(['broker', '--config', replacement.configPath, '--set', `join=${corrupt.peerAddress}`])
   await cluster.waitForBrokers(3)
-  await cluster.follow({ heading: BROKER_DOWN, step: 4 }, { ID: 1 }, ['--yes'])
-  await cluster.follow({ heading: REPLICA_FAILED, step: 2 })
+  await follow(cluster, { heading: BROKER_DOWN, step: 4 }, { ID: 1 }, ['--yes'])
+  await follow(cluster, { heading: REPLICA_FAILED, step: 2 })
   await assertNotRebuilt(cluster, [2, 3])
   await ledger.verify()
 }
 
 /** A different batch of every partition is corrupt on each host: first after a crash of all, then while they run. */
 export async function allReplicasCorrupt(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
-  const { hosts } = cluster
+  const hosts = cluster.brokers
   const flipOnAllHosts = async (fraction: number): Promise<RepairCheck[]> =>
     (await Promise.all(hosts.map((host, index) => flipInEveryPartition(host, fraction + 0.25 * index)))).flat()
 
   await Promise.all(hosts.map((host) => host.kill()))
   const flippedWhileDown = await flipOnAllHosts(0.1)
   for (const host of hosts) host.start()
-  await cluster.follow({ heading: REPLICA_FAILED, step: 2 })
+  await follow(cluster, { heading: REPLICA_FAILED, step: 2 })
   await ledger.verify()
   await ledger.writeBatches(5)
   await waitForRepairs(cluster, flippedWhileDown)
@@ -48,8 +48,8 @@ export async function allReplicasCorrupt(cluster: RecoveryCluster, ledger: Recor
   const flippedWhileUp = await flipOnAllHosts(0.2)
   await ledger.verify()
   await waitForRepairs(cluster, flippedWhileUp)
-  await cluster.follow({ heading: REPLICA_FAILED, step: 2 })
-  await cluster.follow({ heading: REPLICA_FAILED, step: 1 })
+  await follow(cluster, { heading: REPLICA_FAILED, step: 2 })
+  await follow(cluster, { heading: REPLICA_FAILED, step: 1 })
   await assertNotRebuilt(cluster, [1, 2, 3])
   await ledger.writeBatches(5)
   await ledger.verify()

@@ -1,21 +1,24 @@
-/** One host of a recovery scenario: a configuration file, a data directory, a log, and at most one broker process. */
+/** One host that runs `stratalog broker`: a configuration file, a data directory, a log, and at most one broker process. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { BenchBroker } from '../broker/bench-cluster.ts'
 import { spawnCli } from './cli-process.ts'
 
 export interface HostOptions {
   readonly brokerId: number
   readonly directory: string
   readonly address: string
-  readonly peerAddress: string
-  readonly settings: Readonly<Record<string, string>>
+  /** For the configuration file, which a host that is started with another one does not need. */
+  readonly peerAddress?: string
+  readonly settings?: Readonly<Record<string, string>>
 }
 
-export class Host {
+export class Host implements BenchBroker {
   readonly brokerId: number
+  readonly brokerIds: readonly number[]
   readonly address: string
   readonly peerAddress: string
   readonly configPath: string
@@ -24,8 +27,9 @@ export class Host {
   #child: ChildProcess | null = null
   #exited: Promise<number | null> = Promise.resolve(null)
 
-  constructor({ brokerId, directory, address, peerAddress, settings }: HostOptions) {
+  constructor({ brokerId, directory, address, peerAddress = '', settings }: HostOptions) {
     this.brokerId = brokerId
+    this.brokerIds = [brokerId]
     this.address = address
     this.peerAddress = peerAddress
     this.configPath = join(directory, 'broker.toml')
@@ -48,6 +52,10 @@ export class Host {
     return this.#child?.pid
   }
 
+  dataDirOf(): string {
+    return this.dataDir
+  }
+
   /** Starts the broker without waiting for it, because it does not become ready without the controllers. */
   start(args: readonly string[] = ['broker', '--config', this.configPath]): void {
     const log = openSync(this.logPath, 'a')
@@ -59,6 +67,18 @@ export class Host {
       this.#child = null
       return status
     })
+  }
+
+  /** Call it right after {@link start}. Throws with the end of the log if the broker exits instead. */
+  async waitUntilReady(): Promise<void> {
+    const ready = once(this.#child!, 'message').then(([{ kind }]) => kind === 'ready')
+    if (await Promise.race([ready, this.#exited.then(() => false)])) return
+    await this.#exited
+    throw new Error(`broker ${this.brokerId} exited: ${(await readFile(this.logPath, 'utf8')).slice(-1500)}`)
+  }
+
+  stop(): Promise<void> {
+    return this.kill('SIGTERM')
   }
 
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {

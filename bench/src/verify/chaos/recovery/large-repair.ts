@@ -5,10 +5,11 @@ import { readFile, rm } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { BenchCluster } from '../broker/bench-cluster.ts'
 import { assertNotRebuilt } from './corruption-scenarios.ts'
 import type { Host } from './host.ts'
 import { TOPIC } from './record-ledger.ts'
-import { RecoveryCluster, type RecoveryClusterOptions } from './recovery-cluster.ts'
+import { type RecoveryCluster, type RecoveryClusterOptions, startHosts } from './recovery-cluster.ts'
 import { flipBit, segmentPaths } from './segment-files.ts'
 
 const MIB = 1024 * 1024
@@ -29,15 +30,15 @@ interface WriteSummary {
 export async function runLargeRepair(sizeBytes: number, options: RecoveryClusterOptions): Promise<void> {
   await rm(options.directory, { recursive: true, force: true })
   {
-    await using cluster = new RecoveryCluster(options)
-    await cluster.start(3)
+    await using cluster = new BenchCluster<Host>(options)
+    await startHosts(cluster, 3)
     await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
     await fill(cluster, sizeBytes)
     await cluster.run(['cluster', 'ready', '--wait', '10m'])
     const [{ leaderId, logBytes } = assert.fail()] = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
     cluster.log(`the partition has ${(logBytes / 1024 / MIB).toFixed(2)} GiB on each broker`)
-    const leader = cluster.host(leaderId ?? assert.fail('the partition has no leader'))
-    const follower = cluster.hosts.find((host) => host !== leader)!
+    const leader = cluster.broker(leaderId ?? assert.fail('the partition has no leader'))
+    const follower = cluster.brokers.find((host) => host !== leader)!
     await measure(cluster, leader, 'leader, detected by a consumer', () => readAll(cluster))
     const scrub = ['log.scrub.interval.ms=500', `log.scrub.bytes.per.second=${SCRUB_BYTES_PER_SECOND}`]
     await measure(cluster, follower, 'follower, detected by the scrub', () =>
@@ -68,7 +69,7 @@ async function measure(
   title: string,
   detect: () => Promise<unknown>,
 ): Promise<void> {
-  const others = cluster.hosts.filter((host) => host !== victim)
+  const others = cluster.brokers.filter((host) => host !== victim)
   const paths = await segmentPaths(victim.partitionDirectory(TOPIC, 0))
   const [sentBefore, fetchedBefore] = await Promise.all([writtenBytes(others), repairBytes(victim)])
   const writes = await writeDuring(cluster, async () => {

@@ -8,7 +8,7 @@ import type { RecoveryPlan } from '@stratalog/client'
 import { createState, verifyState } from './cluster-state.ts'
 import type { Host } from './host.ts'
 import { type AcknowledgedRecord, PARTITION_COUNT, type RecordLedger, TOPIC } from './record-ledger.ts'
-import type { Placeholders, RecoveryCluster } from './recovery-cluster.ts'
+import { follow, newHost, type Placeholders, type RecoveryCluster } from './recovery-cluster.ts'
 import { type RunbookStep, runbookCommand } from './runbook.ts'
 import { flipBit, segmentPaths, segmentsDigest } from './segment-files.ts'
 
@@ -26,9 +26,9 @@ export async function twoHostsLost(cluster: RecoveryCluster, ledger: RecordLedge
   const countBefore = ledger.acknowledgedCount
   await ledger.writeDuring(async () => {
     await cluster.until('writes are acknowledged', async () => ledger.acknowledgedCount > countBefore + 100)
-    await Promise.all([1, 3].map((id) => cluster.host(id).destroy()))
+    await Promise.all([1, 3].map((id) => cluster.broker(id).destroy()))
   })
-  cluster.log(await cluster.follow({ heading: MAJORITY_LOST, step: 3 }))
+  cluster.log(await follow(cluster, { heading: MAJORITY_LOST, step: 3 }))
   const plan = await recover(cluster, { heading: MAJORITY_LOST, step: 4 }, { IDS: '1,3' })
   assert.deepEqual(plan.lostBrokerIds, [1, 3])
   acceptLoss(cluster, ledger, plan)
@@ -37,11 +37,11 @@ export async function twoHostsLost(cluster: RecoveryCluster, ledger: RecordLedge
   await verifyState(cluster)
   await ledger.writeBatches(5)
   // One replacement reuses the id of a lost broker.
-  const replacements = [await cluster.newHost(1), await cluster.newHost(4)]
+  const replacements = [await newHost(cluster, 1), await newHost(cluster, 4)]
   for (const host of replacements) startReplacement(cluster, host, 2)
   await waitUntilRestored(cluster)
   // The replacements must be able to restart without the survivor, although their settings name only that broker.
-  await Promise.all([cluster.host(2).destroy(), ...replacements.map((host) => host.kill())])
+  await Promise.all([cluster.broker(2).destroy(), ...replacements.map((host) => host.kill())])
   for (const host of replacements) startReplacement(cluster, host, 2)
   await cluster.updateBootstrap()
   await cluster.waitForBrokers(2)
@@ -56,15 +56,15 @@ export async function twoHostsLost(cluster: RecoveryCluster, ledger: RecordLedge
  */
 export async function lostHostsReturn(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
   await createState(cluster)
-  const survivor = cluster.host(3)
-  const lostHosts = [cluster.host(1), cluster.host(2)]
+  const survivor = cluster.broker(3)
+  const lostHosts = [cluster.broker(1), cluster.broker(2)]
   const keptCount = ledger.acknowledgedCount
   await survivor.kill()
   await ledger.writeBatches(5)
   await Promise.all(lostHosts.map((host) => host.kill()))
   await assertMistakesRefused(cluster, survivor, lostHosts[0]!)
   const values = { IDS: '1,2', FILE: survivor.configPath }
-  cluster.log(await cluster.follow({ heading: MAJORITY_LOST, step: 3, alternative: 1 }, values))
+  cluster.log(await follow(cluster, { heading: MAJORITY_LOST, step: 3, alternative: 1 }, values))
   const plan = await recover(cluster, { heading: MAJORITY_LOST, step: 4, alternative: 1 }, values)
   const lostRecords = acceptLoss(cluster, ledger, plan)
   assert.equal(ledger.acknowledgedCount, keptCount)
@@ -85,9 +85,9 @@ export async function lostHostsReturn(cluster: RecoveryCluster, ledger: RecordLe
   for (const host of lostHosts) assert.equal(await host.exited, FENCED_STATUS)
   survivor.start()
 
-  await assertExported(cluster, [cluster.host(1).dataDir], plan, lostRecords)
+  await assertExported(cluster, [cluster.broker(1).dataDir], plan, lostRecords)
   for (const host of lostHosts) await rename(host.dataDir, `${host.dataDir}.fenced`)
-  for (const { brokerId } of lostHosts) startReplacement(cluster, await cluster.newHost(brokerId), survivor.brokerId)
+  for (const { brokerId } of lostHosts) startReplacement(cluster, await newHost(cluster, brokerId), survivor.brokerId)
   await waitUntilRestored(cluster)
   await ledger.writeBatches(5)
   await ledger.verify()
@@ -98,14 +98,14 @@ export async function partitionMajorityLost(cluster: RecoveryCluster, ledger: Re
   for (let partition = 0; partition < PARTITION_COUNT; partition++)
     await cluster.run(['partition', 'move', TOPIC, String(partition), '--to', '4,5,3', '--wait'])
   await createState(cluster)
-  const [lagging, returning, destroyed] = [cluster.host(3), cluster.host(4), cluster.host(5)]
+  const [lagging, returning, destroyed] = [cluster.broker(3), cluster.broker(4), cluster.broker(5)]
   await lagging.kill()
   await ledger.writeBatches(5)
   await Promise.all([returning.kill(), destroyed.destroy()])
   lagging.start()
   await cluster.waitForBrokers(3)
-  assert.match(await cluster.follow({ heading: LEADERLESS, step: 1 }), /orders.* leaderless/)
-  cluster.log(await cluster.follow({ heading: LEADERLESS, step: 4 }))
+  assert.match(await follow(cluster, { heading: LEADERLESS, step: 1 }), /orders.* leaderless/)
+  cluster.log(await follow(cluster, { heading: LEADERLESS, step: 4 }))
   const plan = await recover(cluster, { heading: LEADERLESS, step: 4, alternative: 1 }, { IDS: '4,5' })
   assert.equal(plan.controllers, null)
   const lostRecords = acceptLoss(cluster, ledger, plan)
@@ -114,7 +114,7 @@ export async function partitionMajorityLost(cluster: RecoveryCluster, ledger: Re
 
   returning.start()
   await cluster.waitForBrokers(4)
-  await cluster.follow({ heading: LEADERLESS, step: 5 }, { ID: destroyed.brokerId }, ['--yes'])
+  await follow(cluster, { heading: LEADERLESS, step: 5 }, { ID: destroyed.brokerId }, ['--yes'])
   await cluster.run(['cluster', 'ready', '--wait', '3m'])
   const setAside = join(returning.dataDir, 'set-aside')
   const directories: string[] = []
@@ -129,13 +129,13 @@ export async function partitionMajorityLost(cluster: RecoveryCluster, ledger: Re
 /** Two of three hosts are destroyed, and the running survivor has corrupt batches that it has not detected. */
 export async function survivorCorrupt(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
   const { admin } = cluster.client
-  const survivor = cluster.host(3)
+  const survivor = cluster.broker(3)
   for (let offset = 0; offset < 10; offset++)
     await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 1, offset }])
   await cluster.run(['cluster', 'ready', '--wait', '3m'])
   const partitions = await admin.describePartitions({ topics: [OFFSETS_TOPIC] })
   const { partition } = partitions.toSorted((a, b) => b.logBytes - a.logBytes)[0]!
-  await Promise.all([1, 2].map((id) => cluster.host(id).destroy()))
+  await Promise.all([1, 2].map((id) => cluster.broker(id).destroy()))
   for (const directory of [
     survivor.partitionDirectory(TOPIC, 0),
     survivor.partitionDirectory(OFFSETS_TOPIC, partition),
@@ -152,7 +152,7 @@ export async function survivorCorrupt(cluster: RecoveryCluster, ledger: RecordLe
   const { offset: startOffset } = ledger.acceptDeletionOfHalf(0)
   await admin.deleteRecords({ topic: TOPIC, partition: 0, beforeOffset: startOffset })
   await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 1, offset: 1 }])
-  for (const brokerId of [4, 5]) startReplacement(cluster, await cluster.newHost(brokerId), survivor.brokerId)
+  for (const brokerId of [4, 5]) startReplacement(cluster, await newHost(cluster, brokerId), survivor.brokerId)
   await waitUntilRestored(cluster)
   await ledger.writeBatches(5)
   await ledger.verify()
@@ -178,7 +178,7 @@ export async function recover(
   step: RunbookStep,
   values: Placeholders,
 ): Promise<RecoveryPlan> {
-  const { recovered, plan } = JSON.parse(await cluster.follow(step, values, ['--yes', ...JSON_OUTPUT]))
+  const { recovered, plan } = JSON.parse(await follow(cluster, step, values, ['--yes', ...JSON_OUTPUT]))
   assert.equal(recovered, true)
   return plan
 }
@@ -190,7 +190,7 @@ export function acceptLoss(cluster: RecoveryCluster, ledger: RecordLedger, plan:
 }
 
 function startReplacement(cluster: RecoveryCluster, host: Host, survivorId: number): void {
-  const values = { FILE: host.configPath, SURVIVOR: cluster.host(survivorId).peerAddress }
+  const values = { FILE: host.configPath, SURVIVOR: cluster.broker(survivorId).peerAddress }
   const args = runbookCommand({ heading: MAJORITY_LOST, step: 6 }, values)
   cluster.log(`$ stratalog ${args.join(' ')}`)
   host.start(args)
@@ -199,7 +199,7 @@ function startReplacement(cluster: RecoveryCluster, host: Host, survivorId: numb
 /** Checks that `cluster ready` returns only once every partition and the controllers have three replicas again. */
 async function waitUntilRestored(cluster: RecoveryCluster): Promise<void> {
   const { admin } = cluster.client
-  await cluster.follow({ heading: MAJORITY_LOST, step: 7 })
+  await follow(cluster, { heading: MAJORITY_LOST, step: 7 })
   for (const { topic, partition, replicas } of await admin.describePartitions({ includeInternal: true }))
     assert.equal(replicas.filter(({ role }) => role !== 'learner').length, 3, `voters of ${topic}-${partition}`)
   assert.equal((await admin.describeQuorum()).voters.length, 3, 'controllers')
@@ -219,7 +219,7 @@ export async function assertExported(
     for (const directory of directories) {
       if (!(await readdir(join(directory, 'topics'))).includes(`${TOPIC}-${partition}`)) continue
       const values = { TOPIC, DATA: directory, N: partition, END: endOffset }
-      const lines = (await cluster.follow(step, values)).match(/.+/g) ?? []
+      const lines = (await follow(cluster, step, values)).match(/.+/g) ?? []
       for (const line of lines) exported.add(JSON.parse(line).value)
     }
   }

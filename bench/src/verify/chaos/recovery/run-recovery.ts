@@ -3,11 +3,19 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
+import { BenchCluster } from '../broker/bench-cluster.ts'
 import { createTopic } from './cluster-state.ts'
 import { allReplicasCorrupt, hostLostAndBitFlipped } from './corruption-scenarios.ts'
+import type { Host } from './host.ts'
 import { lostHostsReturn, partitionMajorityLost, survivorCorrupt, twoHostsLost } from './lost-majority-scenarios.ts'
 import { RecordLedger } from './record-ledger.ts'
-import { RecoveryCluster, type RecoveryClusterOptions, type SiteOptions } from './recovery-cluster.ts'
+import {
+  type RecoveryCluster,
+  type RecoveryClusterOptions,
+  type SiteOptions,
+  startHosts,
+  startSites,
+} from './recovery-cluster.ts'
 import { CUT_OFF_SITES, KILLED_SITES, siteCutOff, siteKilled } from './site-scenarios.ts'
 
 type Disaster = ({ readonly brokerCount: number } | { readonly sites: SiteOptions }) & {
@@ -34,8 +42,8 @@ export async function runDisaster(name: string, options: RecoveryClusterOptions)
   if (disaster === undefined) throw new Error(`unknown disaster ${name}; use ${Object.keys(DISASTERS).join(', ')}`)
   await rm(options.directory, { recursive: true, force: true })
   {
-    await using cluster = new RecoveryCluster(options)
-    await ('sites' in disaster ? cluster.startSites(disaster.sites) : cluster.start(disaster.brokerCount))
+    await using cluster = new BenchCluster<Host>(options)
+    await ('sites' in disaster ? startSites(cluster, disaster.sites) : startHosts(cluster, disaster.brokerCount))
     await createTopic(cluster)
     const ledger = new RecordLedger(cluster)
     await ledger.writeBatches(INITIAL_BATCH_COUNT)

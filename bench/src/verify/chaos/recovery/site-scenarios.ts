@@ -11,7 +11,7 @@ import { createState, verifyState } from './cluster-state.ts'
 import type { Host } from './host.ts'
 import { acceptLoss, assertExported, FENCED_STATUS, recover } from './lost-majority-scenarios.ts'
 import { type RecordLedger, TOPIC } from './record-ledger.ts'
-import { type RecoveryCluster, SITES, type SiteOptions } from './recovery-cluster.ts'
+import { bucketUrlOf, follow, type RecoveryCluster, SITES, type SiteOptions } from './recovery-cluster.ts'
 import { logBytes } from './segment-files.ts'
 
 const SITE_LOST = 'The active site is lost'
@@ -45,7 +45,7 @@ export async function siteKilled(cluster: RecoveryCluster, ledger: RecordLedger)
   await untilLogged(cluster, [operated], /the metadata is stale/)
   await operated.kill('SIGTERM')
   const values = { SITE: 'B', IDS: SITES.A.join(','), FILE: operated.configPath }
-  cluster.log(await cluster.follow({ heading: SITE_LOST, step: 3, alternative: 1 }, values))
+  cluster.log(await follow(cluster, { heading: SITE_LOST, step: 3, alternative: 1 }, values))
   const plan = await recover(cluster, { heading: SITE_LOST, step: 4, alternative: 1 }, values)
   operated.start()
   const lostRecords = acceptLoss(cluster, ledger, plan)
@@ -61,20 +61,20 @@ export async function siteKilled(cluster: RecoveryCluster, ledger: RecordLedger)
 /** The active site is only cut off. It keeps writing until it reads the promotion's fence in the bucket. */
 export async function siteCutOff(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
   const clicks = await prepare(cluster)
-  cluster.proxy.setRules(faultsBetween(SITES.A, SITES.B, { isRefused: true }))
-  await using stranded = createClient({ bootstrap: cluster.host(1).address, logger: SILENT_LOGGER })
+  cluster.proxy!.setRules(faultsBetween(SITES.A, SITES.B, { isRefused: true }))
+  await using stranded = createClient({ bootstrap: cluster.broker(1).address, logger: SILENT_LOGGER })
   await cluster.waitForBrokers(SITES.A.length)
   await ledger.writeBatches(5)
   await uploadClick(stranded, clicks)
   await stranded.admin.createTopic({ name: 'unheard-of' })
-  const values = { SITE: 'B', IDS: SITES.A.join(','), STANDBY: cluster.host(4).address }
-  assert.match(await cluster.follow({ heading: SITE_LOST, step: 3 }, values), /newer than the metadata/)
+  const values = { SITE: 'B', IDS: SITES.A.join(','), STANDBY: cluster.broker(4).address }
+  assert.match(await follow(cluster, { heading: SITE_LOST, step: 3 }, values), /newer than the metadata/)
   const plan = await recover(cluster, { heading: SITE_LOST, step: 4 }, values)
   const lostRecords = acceptLoss(cluster, ledger, plan)
   assert.equal(plan.partitions.find(({ topic }) => topic === TIERED_TOPIC)?.bucket?.isSource, true)
 
   await untilLogged(cluster, hostsOf(cluster, 'A'), /fenced by a promotion or recovery \(according to .*\/fence\)/)
-  cluster.proxy.setRules([])
+  cluster.proxy!.setRules([])
   const setAside = await rejoin(cluster)
   await verifyPromoted(cluster, ledger, clicks)
   assert.doesNotMatch(await cluster.run(['topic', 'list']), /unheard-of/)
@@ -83,7 +83,7 @@ export async function siteCutOff(cluster: RecoveryCluster, ledger: RecordLedger)
 }
 
 function hostsOf(cluster: RecoveryCluster, site: Site): Host[] {
-  return SITES[site].map((brokerId) => cluster.host(brokerId))
+  return SITES[site].map((brokerId) => cluster.broker(brokerId))
 }
 
 /** Creates all kinds of state, and waits until the standby site has them. Returns the values in the tiered topic. */
@@ -139,7 +139,7 @@ async function assertPrefixes(cluster: RecoveryCluster): Promise<void> {
 }
 
 async function verifyPromoted(cluster: RecoveryCluster, ledger: RecordLedger, clicks: string[]): Promise<void> {
-  await cluster.follow({ heading: SITE_LOST, step: 6 })
+  await follow(cluster, { heading: SITE_LOST, step: 6 })
   await verifyActive(cluster, 'B', ledger, clicks)
   await verifyState(cluster)
   const [committed] = await cluster.client.admin.fetchOffsets('billing')
@@ -179,7 +179,7 @@ async function verifyActive(
   for await (const { value } of await consumer.assign({ topics: [TIERED_TOPIC], from: 'earliest', until: 'end' }))
     values.push(String(value))
   assert.deepEqual(values, clicks)
-  await cluster.run(['bucket', 'verify', cluster.bucketUrl, '--deep'])
+  await cluster.run(['bucket', 'verify', bucketUrlOf(cluster), '--deep'])
 }
 
 /** Waits until the brokers of site A are fenced, and makes them the standby. Returns where their data is set aside. */
@@ -188,19 +188,19 @@ async function rejoin(cluster: RecoveryCluster): Promise<string[]> {
   for (const host of hostsOf(cluster, 'A')) {
     await cluster.until(`broker ${host.brokerId} exits`, async () => host.pid === undefined)
     assert.equal(await host.exited, FENCED_STATUS)
-    const output = await cluster.follow({ heading: SITE_RETURNS, step: 2 }, { FILE: host.configPath }, [
+    const output = await follow(cluster, { heading: SITE_RETURNS, step: 2 }, { FILE: host.configPath }, [
       '--output',
       'json',
     ])
     directories.push(JSON.parse(output).brokers[0].setAside)
   }
   for (const host of hostsOf(cluster, 'A')) host.start()
-  await cluster.waitForBrokers(cluster.hosts.length)
-  cluster.log(await cluster.follow({ heading: SITE_RETURNS, step: 3 }))
+  await cluster.waitForBrokers(cluster.brokers.length)
+  cluster.log(await follow(cluster, { heading: SITE_RETURNS, step: 3 }))
   return directories
 }
 
 async function switchBack(cluster: RecoveryCluster, ledger: RecordLedger, clicks: string[]): Promise<void> {
-  await cluster.follow({ heading: SITE_RETURNS, step: 5 }, { SITE: 'A' })
+  await follow(cluster, { heading: SITE_RETURNS, step: 5 }, { SITE: 'A' })
   await verifyActive(cluster, 'A', ledger, clicks)
 }

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { missingTool, until } from '@stratalog/test-support'
-import { ChaosCluster } from '../broker/chaos-cluster.ts'
+import { type ChaosCluster, startChaosCluster } from '../broker/chaos-cluster.ts'
 import { FakeClocks } from '../nemesis/fake-clocks.ts'
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'stratalog-clocks-'))
@@ -30,7 +30,7 @@ function setClock(brokerId: number, days: number): void {
 }
 
 function startCluster(brokerCount: number): Promise<ChaosCluster> {
-  return ChaosCluster.start({
+  return startChaosCluster({
     brokerCount,
     directory: mkdtempSync(join(DIRECTORY, 'cluster-')),
     hasProxy: false,

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
-import { SmallDiskCluster } from '../../../small-disk-cluster.ts'
+import { startOnSmallDisks } from '../../../small-disk-cluster.ts'
 import { installKafka, JVM_FLAGS } from '../kafka-jars.ts'
 import type { Report } from '../report.ts'
 import { outputOf } from '../run-process.ts'
@@ -28,7 +28,7 @@ export async function checkTieredTopic(report: Report): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-tiered-'))
   try {
     const [jars, env] = [await installKafka(), await sparkEnvironment(directory)]
-    await using cluster = await SmallDiskCluster.start({ directory, brokerCount: 3, diskBytes: DISK_BYTES })
+    await using cluster = await startOnSmallDisks({ directory, brokerCount: 3, diskBytes: DISK_BYTES })
     await using client = createClient({ bootstrap: cluster.bootstrap })
     const written = await writeTopic(client)
     await report.check("Kafka's Java consumer reads a topic that is ten times the size of the disks", async () => {

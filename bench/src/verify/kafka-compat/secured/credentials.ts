@@ -1,7 +1,7 @@
 /** Builds the environment variables that pass credentials to the programs in `bench/programs/kafka`; see its README. */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
-import type { CredentialCluster } from './credential-cluster.ts'
+import { type CredentialCluster, securityPath } from './credential-cluster.ts'
 
 /** An authentication mechanism. `Basic` sends the user and password with each call, as gRPC clients do. */
 export type Mechanism = 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN' | 'OAUTHBEARER' | 'Basic'
@@ -20,7 +20,7 @@ export async function environmentOf(
   credentials: Credentials,
 ): Promise<Record<string, string>> {
   const { mechanism, user, password } = credentials
-  const ca = cluster.path('ca.pem', credentials.ca)
+  const ca = securityPath(cluster, 'ca.pem', credentials.ca)
   return {
     STRATALOG_TLS_CA: await readFile(ca, 'utf8'),
     STRATALOG_USER: user,
@@ -37,8 +37,8 @@ export async function environmentOf(
  * Writes a copy of the `client.properties` from `security init` with this user's name and password. Returns its path.
  */
 async function writeProperties(cluster: CredentialCluster, { user, password, ca }: Credentials): Promise<string> {
-  const text = await readFile(cluster.path('admin/client.properties', ca), 'utf8')
-  const path = cluster.path(`${user}-${createHash('sha256').update(password).digest('hex')}.properties`, ca)
+  const text = await readFile(securityPath(cluster, 'admin/client.properties', ca), 'utf8')
+  const path = securityPath(cluster, `${user}-${createHash('sha256').update(password).digest('hex')}.properties`, ca)
   await writeFile(path, text.replace(/username="[^"]*" password="[^"]*"/, `username="${user}" password="${password}"`))
   return path
 }

@@ -4,7 +4,7 @@ import { type ClientProgram, prepareClient, stratalogProgram } from '../client-p
 import { checkRoundTrip, TOPIC_AND_GROUP_PREFIX } from '../clients.ts'
 import { goGrpcProgram, pythonGrpcProgram } from '../grpc-programs.ts'
 import type { Report } from '../report.ts'
-import { CredentialCluster } from './credential-cluster.ts'
+import { adminAccess, type CredentialCluster, HOST, startWithCredentials } from './credential-cluster.ts'
 import { type Credentials, environmentOf, type Mechanism } from './credentials.ts'
 import { runUntil } from './run-until.ts'
 
@@ -92,8 +92,8 @@ export async function securedClients(
 export async function checkSecured(report: Report, isSelected: (name: string) => boolean): Promise<void> {
   const programs = await securedClients(report, ({ name }) => isSelected(name))
   if (programs.size === 0) return
-  await using cluster = await CredentialCluster.start()
-  await cluster.run(['user', 'add', USER], PASSWORD)
+  await using cluster = await startWithCredentials()
+  await cluster.run(['user', 'add', USER], { input: PASSWORD })
   const names = ['--topic', TOPIC_AND_GROUP_PREFIX, '--group', TOPIC_AND_GROUP_PREFIX, '--prefix']
   await cluster.run(['acl', 'add', '--allow', USER, '--producer', '--consumer', ...names])
   for (const topic of [PRIVATE_TOPIC, ORDERS_TOPIC]) await cluster.run(['topic', 'create', topic])
@@ -110,12 +110,12 @@ async function checkWriteAndRead(
   client: SecuredClient,
   program: ClientProgram,
 ): Promise<void> {
-  const admin = await cluster.adminAccess()
+  const admin = await adminAccess(cluster)
   const credentials =
     client.isAdmin === true ? { mechanism: client.mechanism, ...admin.auth } : credentialsOf(cluster, client)
   const env = { ...program.env, ...(await environmentOf(cluster, credentials)) }
   if (client.formatTarget !== undefined) {
-    const command = [...program.command, client.formatTarget(cluster.addresses())]
+    const command = [...program.command, client.formatTarget(cluster.bootstrap)]
     await runUntil({ command, env, expected: LAST_ORDER_PATTERN, timeoutMs: RESPONSE_TIMEOUT_MS })
   } else await checkRoundTrip({ ...program, env }, admin)
 }
@@ -139,7 +139,8 @@ async function checkRejection(
     ...program.env,
     ...(await environmentOf(cluster, { ...validCredentials, ...wrongCredentials[rejection] })),
   }
-  const brokers = cluster.addresses(rejection === 'a wrong host name' ? 'localhost' : undefined)
+  const brokers =
+    rejection === 'a wrong host name' ? cluster.bootstrap.replaceAll(HOST, 'localhost') : cluster.bootstrap
   const name = `${client.name} is rejected for ${rejection}`
   try {
     const args =

@@ -4,7 +4,7 @@ import { createConsumer, stringDeserializer } from '@stratalog/consumer'
 import type { ClientProgram } from '../client-programs.ts'
 import type { Report } from '../report.ts'
 import { outputOf } from '../run-process.ts'
-import { CredentialCluster } from './credential-cluster.ts'
+import { adminAccess, startWithCredentials } from './credential-cluster.ts'
 import { environmentOf } from './credentials.ts'
 import { credentialsOf, PASSWORD, type SecuredClient, securedClients, USER } from './index.ts'
 
@@ -24,10 +24,10 @@ const RECORD_COUNT = 1_400
 export async function checkSessions(report: Report, isChosen: (name: string) => boolean): Promise<void> {
   const programs = await securedClients(report, ({ name, prepare }) => prepare === undefined && isChosen(name))
   if (programs.size === 0) return
-  await using cluster = await CredentialCluster.start({ 'connections.max.reauth.ms': String(SESSION_MS) })
-  await cluster.run(['user', 'add', USER], PASSWORD)
+  await using cluster = await startWithCredentials({ 'connections.max.reauth.ms': String(SESSION_MS) })
+  await cluster.run(['user', 'add', USER], { input: PASSWORD })
   await cluster.run(['acl', 'add', '--allow', USER, '--producer', '--topic', TOPIC_PREFIX, '--prefix'])
-  await using admin = createClient(await cluster.adminAccess())
+  await using admin = createClient(await adminAccess(cluster))
   await admin.admin.security.setQuotas(
     { user: USER, clientId: null },
     { set: { producer_byte_rate: BYTES_PER_SECOND } },
@@ -37,7 +37,7 @@ export async function checkSessions(report: Report, isChosen: (name: string) => 
     await admin.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3 })
     const env = { ...program.env, ...(await environmentOf(cluster, credentialsOf(cluster, client))) }
     const startMs = performance.now()
-    const command = [...program.command, 'write', cluster.addresses(), topic, String(RECORD_COUNT)]
+    const command = [...program.command, 'write', cluster.bootstrap, topic, String(RECORD_COUNT)]
     await outputOf(command, { env, timeoutMs: TIMEOUT_MS })
     const tookMs = performance.now() - startMs
     if (tookMs < SESSION_COUNT * SESSION_MS)

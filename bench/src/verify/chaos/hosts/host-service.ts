@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type PortReservation, reservePorts } from '@stratalog/broker/free-ports'
-import { type Client, createClient } from '@stratalog/client'
-import type { RunCluster } from '../broker/run-cluster.ts'
+import { reservePorts } from '@stratalog/broker/free-ports'
+import { type BenchBroker, BenchCluster } from '../broker/bench-cluster.ts'
+import { CHAOS_CLIENT } from '../broker/chaos-cluster.ts'
 import { Host } from '../recovery/host.ts'
 
 export const HOST_COUNT = 3
@@ -15,8 +15,9 @@ const RESTART_DELAY_MS = 200
 /** A stop, or a start while the processes of a killed service still hold their ports. */
 const EXPECTED_STATUSES: readonly (number | null)[] = [0, 75, null]
 
-export class HostService {
+export class HostService implements BenchBroker {
   readonly name: string
+  readonly address: string
   readonly brokerIds: readonly number[]
   readonly host: Host
   readonly #onUnexpectedExit: (message: string) => void
@@ -26,6 +27,7 @@ export class HostService {
   constructor(name: string, host: Host, onUnexpectedExit: (message: string) => void) {
     this.name = name
     this.host = host
+    this.address = host.address
     this.brokerIds = Array.from({ length: PROCESS_COUNT }, (_, index) => host.brokerId + index * ID_STEP)
     this.#onUnexpectedExit = onUnexpectedExit
   }
@@ -56,6 +58,10 @@ export class HostService {
 
   resume(): void {
     this.signal('SIGCONT')
+  }
+
+  endFaults(): void {
+    this.resume()
   }
 
   async kill(): Promise<void> {
@@ -90,26 +96,15 @@ export class HostService {
   }
 }
 
-export class HostCluster implements RunCluster {
-  readonly services: readonly HostService[]
-  readonly bootstrap: string
-  readonly client: Client
-  readonly unexpectedExits: string[] = []
-  readonly #reservation: PortReservation
-
-  static async start(directory: string): Promise<HostCluster> {
-    const cluster = new HostCluster(directory, await reservePorts(2 * HOST_COUNT, '127.0.0.1', PROCESS_COUNT))
-    await cluster.heal()
-    return cluster
-  }
-
-  private constructor(directory: string, reservation: PortReservation) {
-    const { ports } = reservation
-    this.#reservation = reservation
+export function startHostServices(directory: string): Promise<BenchCluster<HostService>> {
+  return BenchCluster.start<HostService>(directory, async (cluster) => {
+    const { ports, release } = await reservePorts(2 * HOST_COUNT, '127.0.0.1', PROCESS_COUNT)
+    cluster.resources.defer(release)
+    cluster.clientOptions = CHAOS_CLIENT
     const ids = Array.from({ length: HOST_COUNT }, (_, index) => index + 1)
     const peerAddressOf = (id: number): string => `127.0.0.1:${ports[HOST_COUNT + id - 1]}`
     const controllers = ids.map((id) => `${id}@${peerAddressOf(id)}`).join(',')
-    this.services = ids.map((brokerId) => {
+    for (const brokerId of ids) {
       const name = `host-${brokerId}`
       const host = new Host({
         brokerId,
@@ -118,38 +113,8 @@ export class HostCluster implements RunCluster {
         peerAddress: peerAddressOf(brokerId),
         settings: { controllers, 'broker.host': name, 'broker.processes': String(PROCESS_COUNT) },
       })
-      return new HostService(name, host, (message) => this.unexpectedExits.push(message))
-    })
-    this.bootstrap = this.services.map(({ host }) => host.address).join(',')
-    this.client = createClient({ bootstrap: this.bootstrap, clientId: 'chaos', requestTimeoutMs: 10_000 })
-  }
-
-  get ids(): number[] {
-    return this.services.flatMap(({ brokerIds }) => brokerIds)
-  }
-
-  serviceOf(brokerId: number): HostService {
-    return this.services.find(({ brokerIds }) => brokerIds.includes(brokerId))!
-  }
-
-  dataDirOf(brokerId: number): string {
-    return this.serviceOf(brokerId).dataDirOf(brokerId)
-  }
-
-  async heal(): Promise<void> {
-    for (const service of this.services) {
-      service.resume()
-      await service.start()
+      cluster.add(new HostService(name, host, (message) => cluster.unexpectedExits.push(message)))
     }
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.services.map((service) => service.stop()))
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.client.close()
-    await Promise.all(this.services.map((service) => service.kill()))
-    this.#reservation.release()
-  }
+    await cluster.startBrokers()
+  })
 }
