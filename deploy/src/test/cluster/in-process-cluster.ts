@@ -1,9 +1,10 @@
 /** Real brokers in the test's process, with a client and the CLI. process-cluster.ts has brokers that can be killed. */
 import { existsSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import { type PortReservation, reservePorts } from '@stratalog/broker/free-ports'
 import { KafkaWireClient, startTestBroker, type TestBroker, type TestBrokerOptions } from '@stratalog/broker/testing'
-import { type Client, type ClientOptions, createClient, type TopicMetadata } from '@stratalog/client'
+import { type Client, type ClientOptions, createClient, SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
@@ -140,7 +141,7 @@ export class InProcessCluster implements AsyncDisposable {
   }
 
   get client(): Client {
-    this.#client ??= createClient({ bootstrap: this.bootstrap, ...this.#options.client })
+    this.#client ??= createClient({ bootstrap: this.bootstrap, logger: SILENT_LOGGER, ...this.#options.client })
     return this.#client
   }
 
@@ -220,7 +221,8 @@ export class InProcessCluster implements AsyncDisposable {
     await this.#client?.close()
     await this.close({ timeoutMs: 0 })
     this.#reservation.release()
-    this.directory[Symbol.dispose]()
+    // A synchronous removal would stall the brokers of concurrent tests.
+    await rm(this.directory.path, { recursive: true, force: true })
   }
 
   async #startBroker(brokerId: number): Promise<void> {
