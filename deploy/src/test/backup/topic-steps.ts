@@ -103,7 +103,9 @@ export async function runTransaction(history: History): Promise<void> {
 export async function openTransaction(history: History, topic: string): Promise<(commit: boolean) => Promise<void>> {
   const { client } = history.cluster
   const groupId = 'exactly-once'
-  const { transactions } = await client.call(TransactionsService.init, { count: 1, timeoutMs: 600_000 })
+  const { transactions } = await eventually(() =>
+    client.call(TransactionsService.init, { count: 1, timeoutMs: 600_000 }),
+  )
   const transaction = { producerId: transactions[0]!.producerId!, producerEpoch: transactions[0]!.producerEpoch ?? 0 }
   const options = { ...transaction, recordCount: 2, transactional: true, timestamp: Date.now() }
   const recordBatch = clientBatch(history.uniqueValue().toString('hex'), options)
