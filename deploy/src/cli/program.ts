@@ -2,35 +2,35 @@
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { EXIT_STATUS_TEXT } from '../diagnostics/exit-status.ts'
-import { aclCommand } from './commands/acl.ts'
-import { backupCommand, restoreCommand } from './commands/backup.ts'
-import { brokerCommand } from './commands/broker.ts'
-import { bucketCommand } from './commands/bucket.ts'
-import { clusterCommand } from './commands/cluster.ts'
-import { completionCommand } from './commands/completion.ts'
-import { consumeCommand } from './commands/consume.ts'
-import { demoCommand } from './commands/demo.ts'
-import { devCommand } from './commands/dev.ts'
-import { doctorCommand } from './commands/doctor.ts'
-import { groupCommand } from './commands/group.ts'
-import { importCommand } from './commands/import.ts'
-import { keyCommand } from './commands/key.ts'
-import { partitionCommand } from './commands/partition.ts'
-import { produceCommand } from './commands/produce.ts'
-import { profileCommand } from './commands/profile.ts'
-import { queueCommand } from './commands/queue.ts'
-import { quotaCommand } from './commands/quota.ts'
-import { replayCommand } from './commands/replay.ts'
-import { schemaCommand } from './commands/schema.ts'
-import { securityCommand } from './commands/security.ts'
-import { segmentCommand } from './commands/segment.ts'
-import { siteCommand } from './commands/site.ts'
-import { sqlCommand } from './commands/sql.ts'
-import { tableCommand } from './commands/table.ts'
-import { topCommand } from './commands/top.ts'
-import { topicCommand } from './commands/topic.ts'
-import { transactionCommand } from './commands/transaction.ts'
-import { userCommand } from './commands/user.ts'
+import { addAclCommand } from './commands/acl.ts'
+import { addBackupCommand, addRestoreCommand } from './commands/backup.ts'
+import { addBrokerCommand } from './commands/broker.ts'
+import { addBucketCommand } from './commands/bucket.ts'
+import { addClusterCommand } from './commands/cluster.ts'
+import { addCompletionCommand } from './commands/completion.ts'
+import { addConsumeCommand } from './commands/consume.ts'
+import { addDemoCommand } from './commands/demo.ts'
+import { addDevCommand } from './commands/dev.ts'
+import { addDoctorCommand } from './commands/doctor.ts'
+import { addGroupCommand } from './commands/group.ts'
+import { addImportCommand } from './commands/import.ts'
+import { addKeyCommand } from './commands/key.ts'
+import { addPartitionCommand } from './commands/partition.ts'
+import { addProduceCommand } from './commands/produce.ts'
+import { addProfileCommand } from './commands/profile.ts'
+import { addQueueCommand } from './commands/queue.ts'
+import { addQuotaCommand } from './commands/quota.ts'
+import { addReplayCommand } from './commands/replay.ts'
+import { addSchemaCommand } from './commands/schema.ts'
+import { addSecurityCommand } from './commands/security.ts'
+import { addSegmentCommand } from './commands/segment.ts'
+import { addSiteCommand } from './commands/site.ts'
+import { addSqlCommand } from './commands/sql.ts'
+import { addTableCommand } from './commands/table.ts'
+import { addTopCommand } from './commands/top.ts'
+import { addTopicCommand } from './commands/topic.ts'
+import { addTransactionCommand } from './commands/transaction.ts'
+import { addUserCommand } from './commands/user.ts'
 import { rejectDroppedOptions } from './dropped-options.ts'
 
 export function createProgram(): Command {
@@ -45,50 +45,38 @@ export function createProgram(): Command {
     .configureOutput({ writeErr: () => {} })
     .exitOverride()
     .addHelpText('after', exitStatusHelp())
-  for (const command of [
-    brokerCommand(),
-    devCommand(),
-    demoCommand(),
-    topicCommand(),
-    produceCommand(),
-    consumeCommand(),
-    keyCommand(),
-    replayCommand(),
-    sqlCommand(),
-    tableCommand(),
-    schemaCommand(),
-    groupCommand(),
-    queueCommand(),
-    transactionCommand(),
-    userCommand(),
-    aclCommand(),
-    quotaCommand(),
-    clusterCommand(),
-    siteCommand(),
-    doctorCommand(),
-    topCommand(),
-    partitionCommand(),
-    segmentCommand(),
-    bucketCommand(),
-    securityCommand(),
-    profileCommand(),
-    completionCommand(),
-    backupCommand(),
-    restoreCommand(),
-    importCommand(),
-  ]) {
-    inheritSettings(command, program)
-    program.addCommand(command)
-  }
+  addBrokerCommand(program)
+  addDevCommand(program)
+  addDemoCommand(program)
+  addTopicCommand(program)
+  addProduceCommand(program)
+  addConsumeCommand(program)
+  addKeyCommand(program)
+  addReplayCommand(program)
+  addSqlCommand(program)
+  addTableCommand(program)
+  addSchemaCommand(program)
+  addGroupCommand(program)
+  addQueueCommand(program)
+  addTransactionCommand(program)
+  addUserCommand(program)
+  addAclCommand(program)
+  addQuotaCommand(program)
+  addClusterCommand(program)
+  addSiteCommand(program)
+  addDoctorCommand(program)
+  addTopCommand(program)
+  addPartitionCommand(program)
+  addSegmentCommand(program)
+  addBucketCommand(program)
+  addSecurityCommand(program)
+  addProfileCommand(program)
+  addCompletionCommand(program)
+  addBackupCommand(program)
+  addRestoreCommand(program)
+  addImportCommand(program)
   rejectDroppedOptions(program)
   return program
-}
-
-/** Copies the parent's settings, such as error handling, to a command tree. `addCommand` does not do that. */
-function inheritSettings(command: Command, parent: Command): void {
-  command.copyInheritedSettings(parent)
-  command.helpCommand(false)
-  for (const child of command.commands) inheritSettings(child, parent)
 }
 
 function exitStatusHelp(): string {

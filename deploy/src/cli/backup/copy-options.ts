@@ -1,15 +1,13 @@
 /** The options that `backup`, `restore` and `import` have in common. */
 import type { ClusterOptions } from '../cluster/connect.ts'
 
-export interface CopyOptions extends ClusterOptions {
+export interface CopyOptions extends ClusterOptions<'allowIncomplete' | 'quiet'> {
   readonly topic?: readonly string[]
   /** Whether to copy the schema registry. False with `--no-schemas`. */
   readonly schemas: boolean
   readonly parallel: number
   /** In bytes per second. */
   readonly rateLimit?: number
-  readonly allowIncomplete?: true
-  readonly quiet?: true
 }
 
 /** The options of the commands that copy into a cluster. */

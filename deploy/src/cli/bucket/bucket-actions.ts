@@ -84,7 +84,7 @@ export async function showBucketStatus(topic: string | undefined, options: Clust
 
 export async function syncBucket(
   topic: string | undefined,
-  options: ClusterOptions & { readonly overwrite?: true; readonly yes?: true },
+  options: ClusterOptions<'overwrite' | 'yes'>,
 ): Promise<void> {
   const { overwrite, yes } = options
   if (overwrite) {

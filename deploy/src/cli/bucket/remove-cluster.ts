@@ -26,14 +26,12 @@ import { type Column, leftColumn, renderTable, rightColumn } from '../output/tab
 import { printWarning } from '../output/warning.ts'
 import { type ClusterHistory, findBorrowers, readClusterHistory } from './cluster-history.ts'
 
-export interface RemoveClusterOptions extends ClusterOptions {
+export interface RemoveClusterOptions extends ClusterOptions<'dryRun' | 'yes'> {
   /** A cluster id or a founding id. */
   readonly clusterId: string
   /** In ms. */
   readonly idleFor: number
   readonly reusedAddress?: readonly string[]
-  readonly dryRun?: true
-  readonly yes?: true
 }
 
 interface RemovedTopic {

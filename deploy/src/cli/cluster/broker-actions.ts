@@ -13,11 +13,9 @@ import { type DrainResult, partitionsOn, pendingDecommission, pendingDrain } fro
 import { type ClusterOptions, withClient } from './connect.ts'
 import { drainAll, type HostOptions, selectBrokers, warnOfLastStandby, warnOfTooFewHosts } from './host-actions.ts'
 
-interface ConfigureOptions extends ClusterOptions {
+interface ConfigureOptions extends ClusterOptions<'changed' | 'dryRun'> {
   readonly set?: Readonly<Record<string, string>>
   readonly unset?: readonly string[]
-  readonly changed?: true
-  readonly dryRun?: true
 }
 
 const SOURCES: Readonly<Record<BrokerConfigEntry['source'], string>> = {
@@ -37,11 +35,6 @@ const COLUMNS: readonly Column<BrokerConfigEntry>[] = [
   leftColumn('DYNAMIC', ({ changeable }) => (changeable ? 'yes' : 'no')),
 ]
 
-interface MaintenanceOptions extends HostOptions {
-  readonly dryRun?: true
-  readonly wait?: true
-}
-
 export async function listBrokers(options: ClusterOptions): Promise<void> {
   const { brokers } = await withClient(options, ({ admin }) => admin.describeCluster())
   // The host is listed only if the address does not show it.
@@ -52,7 +45,7 @@ export async function listBrokers(options: ClusterOptions): Promise<void> {
 
 export async function drainBroker(
   id: number | undefined,
-  options: MaintenanceOptions & { readonly force?: true },
+  options: HostOptions<'dryRun' | 'wait' | 'force'>,
 ): Promise<void> {
   const { dryRun: validateOnly, force, wait, output } = options
   const brokerIds = await selectBrokers(id, options)
@@ -85,7 +78,7 @@ export async function undrainBroker(id: number | undefined, options: HostOptions
 
 export async function decommissionBroker(
   ids: readonly number[],
-  options: MaintenanceOptions & { readonly cancel?: true; readonly yes?: true },
+  options: HostOptions<'dryRun' | 'wait' | 'cancel' | 'yes'>,
 ): Promise<void> {
   const { host, cancel, dryRun: validateOnly, wait, yes, output } = options
   const brokerIds = [...new Set([...(await selectBrokers(ids[0], options)), ...ids])]

@@ -26,14 +26,6 @@ import { type ClusterOptions, withClient } from './connect.ts'
 import { incidentsAndCauses, readerAreaOf, renderProblems } from './health-text.ts'
 import { problemText } from './problem-text.ts'
 
-interface BalanceCommandOptions extends ClusterOptions {
-  readonly dryRun?: true
-  readonly now?: true
-  readonly pause?: true
-  readonly resume?: true
-  readonly wait?: true
-}
-
 const UNKNOWN = '-'
 
 const BROKER_COLUMNS: readonly Column<BrokerBalance>[] = [
@@ -145,9 +137,7 @@ function unhealthyError(cluster: ClusterDescription, unreachable: readonly numbe
  * Raises the feature level. The default target is the highest level that any broker supports. If some brokers do not
  * support it, the error names them.
  */
-export async function upgradeCluster(
-  options: ClusterOptions & { readonly dryRun?: true; readonly level?: number },
-): Promise<void> {
+export async function upgradeCluster(options: ClusterOptions<'dryRun'> & { readonly level?: number }): Promise<void> {
   const { dryRun: validateOnly = false, output } = options
   await withClient(options, async ({ admin }) => {
     const cluster = await admin.describeCluster()
@@ -215,7 +205,9 @@ function renderQuorum({ leaderId, leaderEpoch, highWatermark, voters, observers 
 }
 
 /** `stratalog cluster balance`: shows and controls the balancing of replicas across brokers. */
-export async function balanceCluster(options: BalanceCommandOptions): Promise<void> {
+export async function balanceCluster(
+  options: ClusterOptions<'dryRun' | 'now' | 'pause' | 'resume' | 'wait'>,
+): Promise<void> {
   const { dryRun, now, pause, resume, wait, output } = options
   await withClient(options, async ({ admin: { balance } }) => {
     if (pause) await balance.pause()

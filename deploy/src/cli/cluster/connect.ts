@@ -11,12 +11,17 @@ import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
 import { type AccessOptions, resolveClusterAccess } from './cluster-access.ts'
 
-/** Options of every command that connects to a cluster. */
-export interface ClusterOptions extends AccessOptions {
+/** Options without an argument, by their names in camel case. Each is true if it is given. */
+export type Switches<Name extends string> = { readonly [Each in Name]?: true }
+
+interface CommonOptions extends AccessOptions {
   /** Deadline of a call, ms. */
   readonly timeout?: number
   readonly output: OutputFormat
 }
+
+/** The options of every command that connects to a cluster, and the command's own switches. */
+export type ClusterOptions<Switch extends string = never> = CommonOptions & Switches<Switch>
 
 export async function withClient<Result>(
   options: ClusterOptions,

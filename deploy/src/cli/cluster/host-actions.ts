@@ -17,9 +17,7 @@ import { type ClusterOptions, withClient } from './connect.ts'
 /** With fewer hosts, one of them has the majority of each partition. */
 const TOLERANT_HOST_COUNT = 3
 
-export interface HostOptions extends ClusterOptions {
-  readonly host?: string
-}
+export type HostOptions<Switch extends string = never> = ClusterOptions<Switch> & { readonly host?: string }
 
 /** Returns the brokers that a command names, with controllers last. Errors: `USAGE`; BROKER_ID_NOT_REGISTERED. */
 export async function selectBrokers(brokerId: number | undefined, options: HostOptions): Promise<number[]> {
@@ -86,7 +84,7 @@ export async function drainAll(
 /** Errors: `UNHEALTHY` before anything is changed; `BLOCKED` if the command fails, which leaves the brokers drained. */
 export async function restartBrokers(
   command: readonly string[],
-  options: HostOptions & { readonly id?: number; readonly wait: number; readonly force?: true },
+  options: HostOptions<'force'> & { readonly id?: number; readonly wait: number },
 ): Promise<void> {
   const brokerIds = await selectBrokers(options.id, options)
   const { force, wait, output } = options

@@ -10,11 +10,7 @@ import { formatNameList } from '../output/waiting.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 import { renderPlan, renderReport, restartsEmpty } from './recovery-text.ts'
 
-interface RecoverOptions extends ClusterOptions {
-  readonly dryRun?: true
-  readonly yes?: true
-  readonly allowEmpty?: true
-  readonly ignoreBucket?: true
+interface RecoverOptions extends ClusterOptions<'dryRun' | 'yes' | 'allowEmpty' | 'ignoreBucket'> {
   /** The brokers that the operator expects to be lost. */
   readonly lost?: readonly number[]
   readonly promotedSite?: string

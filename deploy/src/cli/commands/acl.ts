@@ -1,13 +1,7 @@
 /** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
-import { Command, Option } from 'commander'
-import {
-  choiceListArgument,
-  clusterSubcommand,
-  lazyActions,
-  listArgument,
-  withClusterOptions,
-} from './shared-options.ts'
+import { type Command, Option } from 'commander'
+import { choiceListArgument, clusterSubcommand, lazyActions, listArgument, subcommand } from './shared-options.ts'
 
 const OPERATIONS: readonly AclOperation[] = [
   ...(['all', 'read', 'write', 'create', 'delete', 'alter', 'describe'] as const),
@@ -24,8 +18,8 @@ Specify a user by the name that it authenticates with; '*' matches all users. Al
 `
 const run = lazyActions(() => import('../security/acl-actions.ts'))
 
-export function aclCommand(): Command {
-  const acl = new Command('acl').description('manage ACLs')
+export function addAclCommand(program: Command): void {
+  const acl = subcommand(program, 'acl', 'manage ACLs')
   withResourceOptions(clusterSubcommand(acl, 'add', 'add allow or deny ACLs'))
     .option('--allow <user>', 'user to allow (repeatable)', listArgument)
     .option('--deny <user>', 'user to deny; overrides any allow ACL (repeatable)', listArgument)
@@ -35,17 +29,16 @@ export function aclCommand(): Command {
     .option('--host <address>', 'client IP address or range, such as 10.0.0.0/8 (repeatable)', listArgument)
     .addHelpText('after', ADD_HELP)
     .action(run('addAcls'))
-  withFilterOptions(acl.command('list').description('list all ACLs, or those that apply to a resource')).action(
+  withFilterOptions(clusterSubcommand(acl, 'list', 'list all ACLs, or those that apply to a resource')).action(
     run('listAcls'),
   )
-  withFilterOptions(acl.command('remove').description('remove the ACLs that match the options exactly'))
+  withFilterOptions(clusterSubcommand(acl, 'remove', 'remove the ACLs that match the options exactly'))
     .option('--yes', 'do not ask for confirmation')
     .action(run('removeAcls'))
-  return acl
 }
 
 function withFilterOptions(command: Command): Command {
-  return withResourceOptions(withClusterOptions(command))
+  return withResourceOptions(command)
     .option('--user <name>', 'filter by user (repeatable)', listArgument)
     .option(...OPERATION_OPTION, choiceListArgument(OPERATIONS))
     .addOption(new Option('--permission <type>', 'filter by permission').choices(['allow', 'deny']))

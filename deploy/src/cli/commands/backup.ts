@@ -1,14 +1,15 @@
 /** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory or a bucket, and restore them. */
-import { Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import {
   byteCountArgument,
   durationOption,
   integerArgument,
   lazyActions,
   listArgument,
+  localSubcommand,
   pairArgument,
+  subcommand,
   withClusterOptions,
-  withOutputOption,
 } from './shared-options.ts'
 
 const LOCATION_HELP = `A location is a directory, file:///DIRECTORY, or s3://BUCKET/PREFIX with the optional parameters endpoint, region,
@@ -32,11 +33,12 @@ Examples:
 `
 const run = lazyActions(() => import('../backup/backup-actions.ts'))
 
-export function backupCommand(): Command {
-  const backup = new Command('backup')
-    .description(
-      'back up topics, groups, queues, schemas, users, ACLs, quotas and settings to a directory or a bucket, while the cluster is online',
-    )
+export function addBackupCommand(program: Command): void {
+  const backup = subcommand(
+    program,
+    'backup',
+    'back up topics, groups, queues, schemas, users, ACLs, quotas and settings to a directory or a bucket, while the cluster is online',
+  )
     .argument('<location>', 'a new directory or S3 prefix, or an existing backup to update')
     .option(
       '--topic <name>',
@@ -49,22 +51,21 @@ export function backupCommand(): Command {
     .addOption(durationOption('--transaction-wait <duration>', 'maximum time to wait for open transactions', '10s'))
     .option('--prune', 'remove data from the backup that the cluster has deleted')
     .option('--parallel <number>', 'number of partitions to read concurrently', integerArgument(1, 64), 4)
-    .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())
+    .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument)
     .option('--skip-corrupt', 'skip corrupt batches and report them')
     .option('--allow-incomplete', 'accept a backup that lacks records or state')
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', BACKUP_HELP)
   withClusterOptions(backup).action(run('runBackup'))
-  withOutputOption(
-    backup
-      .command('verify <location>')
-      .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt or incomplete"),
+  localSubcommand(
+    backup,
+    'verify <location>',
+    "verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt or incomplete",
   )
     .option('--allow-incomplete', 'accept a backup that lacks records or state')
     .option('--quiet', 'no progress')
     .addHelpText('after', `\n${LOCATION_HELP}\n`)
     .action(lazyActions(() => import('../backup/verify-actions.ts'))('verifyBackup'))
-  return backup
 }
 
 const RESTORE_HELP = `
@@ -89,11 +90,12 @@ function renameArgument(text: string, previous: Record<string, string> = {}): Re
   return { ...previous, ...pair }
 }
 
-export function restoreCommand(): Command {
-  const restore = new Command('restore')
-    .description(
-      'restore the topics, groups, queues, schemas, users, ACLs, quotas and settings of a backup or of tiered history',
-    )
+export function addRestoreCommand(program: Command): void {
+  const restore = subcommand(
+    program,
+    'restore',
+    'restore the topics, groups, queues, schemas, users, ACLs, quotas and settings of a backup or of tiered history',
+  )
     .argument('<location>', "a directory or URL written by `stratalog backup`, or a cluster's remote.storage.url")
     .option('--cluster-id <id>', 'the cluster to restore, if the bucket has the history of several')
     .option(
@@ -116,10 +118,10 @@ export function restoreCommand(): Command {
     .option('--no-schemas', 'skip the schema registry')
     .option('--no-remote-storage', "restore tiered topics to the brokers' disks, without tiering")
     .option('--parallel <number>', 'number of partitions to write concurrently', integerArgument(1, 64), 4)
-    .option('--rate-limit <bytes>', 'maximum total bytes written per second, such as 50MiB', byteCountArgument())
+    .option('--rate-limit <bytes>', 'maximum total bytes written per second, such as 50MiB', byteCountArgument)
     .option('--allow-incomplete', 'accept that the source lacks records, schemas or other state')
     .option('--dry-run', 'show what would be restored; with --bootstrap also check it against that cluster')
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', RESTORE_HELP)
-  return withClusterOptions(restore).action(lazyActions(() => import('../backup/restore-actions.ts'))('runRestore'))
+  withClusterOptions(restore).action(lazyActions(() => import('../backup/restore-actions.ts'))('runRestore'))
 }

@@ -1,5 +1,5 @@
 /** `stratalog broker`: runs a broker in this process; its subcommands manage the brokers of a cluster. */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
   BROKER_ID_MAX,
@@ -9,17 +9,19 @@ import {
   integerListArgument,
   lazyActions,
   listArgument,
+  localSubcommand,
   pairArgument,
-  withOutputOption,
 } from './shared-options.ts'
 
 const HOST_HELP = 'all brokers of this host, instead of one id'
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const hostAction = lazyActions(() => import('../cluster/host-actions.ts'))
 
-export function brokerCommand(): Command {
-  const broker = withOutputOption(
-    new Command('broker').description('run a broker in the foreground, or manage the brokers of a cluster'),
+export function addBrokerCommand(program: Command): void {
+  const broker = localSubcommand(
+    program,
+    'broker',
+    'run a broker in the foreground, or manage the brokers of a cluster',
   )
     .option('--data <dir>', 'data directory (setting data.dir); repeatable, for further disks', listArgument)
     .option('--processes <count>', 'number of brokers to run on this host, or auto (setting broker.processes)')
@@ -69,7 +71,6 @@ export function brokerCommand(): Command {
     .option('--changed', 'show only settings that differ from their defaults')
     .option('--dry-run', 'check only')
     .action(brokerAction('configureBroker'))
-  return broker
 }
 
 /** Applies the V8 flags that keep the heap small, and only then loads the broker's modules, which would grow it. */

@@ -1,20 +1,21 @@
 /** `stratalog bucket`: tests and inspects the object store of tiered storage. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   clusterSubcommand,
   durationOption,
   lazyActions,
   listArgument,
+  localSubcommand,
+  subcommand,
   withJsonOption,
-  withOutputOption,
 } from './shared-options.ts'
 
 const run = lazyActions(() => import('../bucket/bucket-actions.ts'))
 const runVerify = lazyActions(() => import('../bucket/verify-bucket.ts'))
 const runRemoval = lazyActions(() => import('../bucket/remove-cluster.ts'))
 
-export function bucketCommand(): Command {
-  const bucket = new Command('bucket').description('test and inspect the bucket of tiered storage')
+export function addBucketCommand(program: Command): void {
+  const bucket = subcommand(program, 'bucket', 'test and inspect the bucket of tiered storage')
   clusterSubcommand(bucket, 'check', "test the cluster's bucket from every live broker, or a URL from this machine")
     .argument('[url]', 's3://BUCKET/PREFIX with the same parameters as for `backup`, or file:///DIRECTORY')
     .action(run('checkBucket'))
@@ -33,7 +34,7 @@ export function bucketCommand(): Command {
     )
     .option('--yes', 'do not ask for confirmation')
     .action(run('syncBucket'))
-  withOutputOption(bucket.command('verify').description('audit tiered history without a broker, and list lost ranges'))
+  localSubcommand(bucket, 'verify', 'audit tiered history without a broker, and list lost ranges')
     .argument('<url>', "the brokers' remote.storage.url, in the same form as for `bucket check`, or a directory")
     .option('--topic <name-or-id>', 'only this topic')
     .option('--deep', 'read every object and verify its checksums (default: only its existence and size)')
@@ -51,5 +52,4 @@ export function bucketCommand(): Command {
     .option('--yes', 'do not ask for confirmation')
     .action(runRemoval('removeCluster'))
   for (const command of bucket.commands) withJsonOption(command)
-  return bucket
 }

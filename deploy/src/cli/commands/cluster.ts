@@ -1,14 +1,14 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import { clusterSubcommand, durationArgument, integerArgument, lazyActions } from './shared-options.ts'
+import { clusterSubcommand, durationArgument, integerArgument, lazyActions, subcommand } from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const runReady = lazyActions(() => import('../cluster/check-ready.ts'))
 
-export function clusterCommand(): Command {
-  const cluster = new Command('cluster').description('inspect, balance and upgrade the cluster')
+export function addClusterCommand(program: Command): void {
+  const cluster = subcommand(program, 'cluster', 'inspect, balance and upgrade the cluster')
   clusterSubcommand(cluster, 'info', 'show brokers, versions and sizes').action(run('showCluster'))
   clusterSubcommand(cluster, 'health', 'report problems; exit status 0 only if the cluster is healthy').action(
     run('checkHealth'),
@@ -31,7 +31,6 @@ export function clusterCommand(): Command {
     .option('--wait', 'wait until the cluster is balanced')
     .action(run('balanceCluster'))
   withClusterRecoveryOptions(
-    cluster.command('recover').description('rebuild the cluster from its surviving brokers after losing a majority'),
+    subcommand(cluster, 'recover', 'rebuild the cluster from its surviving brokers after losing a majority'),
   ).action(runRecovery('recoverCluster'))
-  return cluster
 }

@@ -1,7 +1,7 @@
 /** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
-import { integerArgument, integerListArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { integerArgument, integerListArgument, lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Positions (--from, --until): earliest, latest, an OFFSET, a time ago such as 1h, or @TIME, where TIME is
@@ -19,9 +19,8 @@ Templates (--format): %t topic  %p partition  %o offset  %k key  %v value  %T ti
   %K %V lengths of key and value (-1 = null)  %h headers  %% percent  \\n \\t \\r \\0 \\xHH
 `
 
-export function consumeCommand(): Command {
-  const command = new Command('consume')
-    .description('print records from a topic, or from several topics as a group member')
+export function addConsumeCommand(program: Command): void {
+  const command = subcommand(program, 'consume', 'print records from a topic, or from several topics as a group member')
     .argument('[topic...]', 'topic to read; several require --group')
     .option('--from <position>', 'start position', 'earliest')
     .addOption(
@@ -52,7 +51,7 @@ export function consumeCommand(): Command {
     )
     .option('--quiet', 'no summary')
     .addHelpText('after', HELP)
-  return withClusterOptions(withDecodeOptions(command)).action(
+  withClusterOptions(withDecodeOptions(command)).action(
     lazyActions(() => import('../consume/run-consume.ts'))('runConsume'),
   )
 }

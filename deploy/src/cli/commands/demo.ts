@@ -1,10 +1,9 @@
 /** `stratalog demo`, which `npm start` runs: a local cluster loaded with real records. */
-import { Command, Option } from 'commander'
-import { integerArgument, lazyActions } from './shared-options.ts'
+import { type Command, Option } from 'commander'
+import { integerArgument, lazyActions, subcommand } from './shared-options.ts'
 
-export function demoCommand(): Command {
-  return new Command('demo')
-    .description('run a local cluster, load 20,000 real flights into it and read them back')
+export function addDemoCommand(program: Command): void {
+  subcommand(program, 'demo', 'run a local cluster, load 20,000 real flights into it and read them back')
     .addOption(new Option('--data <dir>', 'data directory').env('STRATALOG_DEMO_DATA').default('./data'))
     .addOption(
       new Option('--port <port>', 'port of the broker; 0 picks a free port')

@@ -1,9 +1,9 @@
 /** `stratalog dev`: a cluster of broker processes on this machine, for trying things out. */
-import { Command } from 'commander'
-import { integerArgument, lazyActions, withOutputOption } from './shared-options.ts'
+import type { Command } from 'commander'
+import { integerArgument, lazyActions, localSubcommand } from './shared-options.ts'
 
-export function devCommand(): Command {
-  return withOutputOption(new Command('dev').description('run a local cluster in the foreground'))
+export function addDevCommand(program: Command): void {
+  localSubcommand(program, 'dev', 'run a local cluster in the foreground')
     .option('--brokers <count>', 'number of broker processes', integerArgument(1, 100), 3)
     .option('--data <dir>', "parent directory of the brokers' data", './data')
     .option(

@@ -1,6 +1,6 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   choiceListArgument,
   clusterSubcommand,
@@ -8,6 +8,7 @@ import {
   integerArgument,
   lazyActions,
   listArgument,
+  subcommand,
 } from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
@@ -29,13 +30,12 @@ respond, 3 if the group does not exist, otherwise 0.
 `
 const groupAction = lazyActions(() => import('../group/group-actions.ts'))
 
-export function groupCommand(): Command {
-  const group = new Command('group').description('inspect consumer groups and their lag, and reset their offsets')
+export function addGroupCommand(program: Command): void {
+  const group = subcommand(program, 'group', 'inspect consumer groups and their lag, and reset their offsets')
   clusterSubcommand(group, 'list', 'list the groups of the cluster')
     .option('--state <state>', `only ${STATES.join(', ')} (repeatable)`, choiceListArgument(STATES))
     .action(groupAction('listGroups'))
-  clusterSubcommand(group, 'describe', 'show members, partitions, lag, and why the group is stalled')
-    .argument('<group>')
+  clusterSubcommand(group, 'describe <group>', 'show members, partitions, lag, and why the group is stalled')
     .option('--watch', 'refresh until Ctrl-C')
     .option('--interval <ms>', 'refresh interval for --watch', integerArgument(INTERVAL_MS_MIN, INTERVAL_MS_MAX), 1000)
     .action(groupAction('describeGroup'))
@@ -54,22 +54,18 @@ export function groupCommand(): Command {
     )
     .addHelpText('after', LAG_HELP)
     .action(groupAction('showLag'))
-  clusterSubcommand(group, 'seek', 'reset the committed offsets of a group that has no members')
-    .argument('<group>')
+  clusterSubcommand(group, 'seek <group>', 'reset the committed offsets of a group that has no members')
     .requiredOption('--to <position>', 'target position')
     .option(...TOPIC_OPTION, listArgument)
     .option('--dry-run', 'show the new offsets without applying them')
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', SEEK_HELP)
     .action(lazyActions(() => import('../group/seek-group.ts'))('seekGroup'))
-  clusterSubcommand(group, 'delete-offsets', "delete a group's committed offsets for topics")
-    .argument('<group>')
+  clusterSubcommand(group, 'delete-offsets <group>', "delete a group's committed offsets for topics")
     .requiredOption(TOPIC_OPTION[0], 'topic or partitions, such as flights or flights:0,2-4 (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
     .action(groupAction('deleteOffsets'))
-  clusterSubcommand(group, 'delete', 'delete a group that has no members, with its offsets')
-    .argument('<group>')
+  clusterSubcommand(group, 'delete <group>', 'delete a group that has no members, with its offsets')
     .option('--yes', 'do not ask for confirmation')
     .action(groupAction('deleteGroup'))
-  return group
 }

@@ -1,6 +1,13 @@
 /** `stratalog import`: moves topics, groups, ACLs, quotas and schemas from Kafka, with the same offsets. */
-import { Command, Option } from 'commander'
-import { byteCountArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
+import { type Command, Option } from 'commander'
+import {
+  byteCountArgument,
+  integerArgument,
+  lazyActions,
+  listArgument,
+  subcommand,
+  withClusterOptions,
+} from './shared-options.ts'
 
 const HELP = `
 Records keep their offsets, so groups continue where they were. Nothing is written to Kafka. After any interruption, the same
@@ -13,9 +20,12 @@ Examples:
   stratalog import --from kafka:9093 --command-config client.properties --group billing --topic 'billing-*'
 `
 
-export function importCommand(): Command {
-  const command = new Command('import')
-    .description('move topics, groups, ACLs, quotas and schemas from Kafka, with the same offsets')
+export function addImportCommand(program: Command): void {
+  const command = subcommand(
+    program,
+    'import',
+    'move topics, groups, ACLs, quotas and schemas from Kafka, with the same offsets',
+  )
     .requiredOption('--from <brokers>', "Kafka's brokers, as HOST:PORT[,...]")
     .option('--command-config <file>', "a client.properties file with Kafka's TLS and SASL settings")
     .option('--from-registry <url>', "Kafka's schema registry (default: schema.registry.url in that file)")
@@ -36,8 +46,8 @@ export function importCommand(): Command {
     )
     .option('--replication-factor <number>', 'replicas per partition (default: as in Kafka)', integerArgument(1, 100))
     .option('--parallel <number>', 'number of partitions to copy concurrently', integerArgument(1, 64), 4)
-    .option('--rate-limit <bytes>', 'maximum bytes read from Kafka per second, such as 50MiB', byteCountArgument())
+    .option('--rate-limit <bytes>', 'maximum bytes read from Kafka per second, such as 50MiB', byteCountArgument)
     .option('--quiet', 'suppress progress output')
     .addHelpText('after', HELP)
-  return withClusterOptions(command).action(lazyActions(() => import('../import/run-import.ts'))('runKafkaImport'))
+  withClusterOptions(command).action(lazyActions(() => import('../import/run-import.ts'))('runKafkaImport'))
 }

@@ -1,8 +1,15 @@
 /** `stratalog key`: reads and conditionally appends the records of one key. */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
 import { encodeOptions, withEncodeOptions } from './encode-options.ts'
-import { integerArgument, lazyActions, listArgument, withClusterOptions, withJsonOption } from './shared-options.ts'
+import {
+  integerArgument,
+  lazyActions,
+  listArgument,
+  subcommand,
+  withClusterOptions,
+  withJsonOption,
+} from './shared-options.ts'
 
 const HELP = `
 The topic needs key.index=true. A key's version is the offset of its last record.
@@ -19,29 +26,25 @@ const read = lazyActions(() => import('../key/read-key.ts'))
 const write = lazyActions(() => import('../key/write-key.ts'))
 const versionArgument = integerArgument(0, Number.MAX_SAFE_INTEGER)
 
-export function keyCommand(): Command {
-  const key = new Command('key').description('read and conditionally append records by key').addHelpText('after', HELP)
-  withReadOptions(key.command('get')).description("print a key's current record").action(read('getKey'))
-  withReadOptions(key.command('history'))
-    .description("print a key's retained records, oldest first")
+export function addKeyCommand(program: Command): void {
+  const key = subcommand(program, 'key', 'read and conditionally append records by key').addHelpText('after', HELP)
+  withReadOptions(subcommand(key, 'get', "print a key's current record")).action(read('getKey'))
+  withReadOptions(subcommand(key, 'history', "print a key's retained records, oldest first"))
     .option('--from-version <version>', 'the first version to print', versionArgument)
     .option('--allow-incomplete', 'print what remains if retention or compaction may have removed records')
     .action(read('showHistory'))
-  withEncodeOptions(withWriteOptions(key.command('append')), ['value', 'key'])
-    .description('append records to a key, all or none')
+  withWriteOptions(subcommand(key, 'append', 'append records to a key, all or none'), ['value', 'key'])
     .argument('[values...]', 'a record for each; default: read standard input')
     .addOption(new Option('--format <format>', INPUT_FORMATS).choices(['raw', 'lines', 'jsonl']))
     .option('--encoding <name>', 'encoding of the lines: auto (default), binary, or a name such as windows-1252')
     .action(write('appendKey'))
-  withEncodeOptions(withWriteOptions(key.command('delete')), ['key'])
-    .description('append a tombstone, which makes the key absent')
-    .action(write('deleteKey'))
-  key
-    .command('status <topic>')
-    .description("show the state and progress of each partition's index")
-    .action(read('showIndexStatus'))
+  withWriteOptions(subcommand(key, 'delete', 'append a tombstone, which makes the key absent'), ['key']).action(
+    write('deleteKey'),
+  )
+  subcommand(key, 'status <topic>', "show the state and progress of each partition's index").action(
+    read('showIndexStatus'),
+  )
   for (const command of key.commands) withJsonOption(withClusterOptions(command))
-  return key
 }
 
 function withKeyArguments(command: Command): Command {
@@ -60,14 +63,15 @@ function withReadOptions(command: Command): Command {
   return withDecodeOptions(command)
 }
 
-function withWriteOptions(command: Command): Command {
-  return withKeyArguments(command)
+function withWriteOptions(command: Command, parts: Parameters<typeof withEncodeOptions>[1]): Command {
+  withKeyArguments(command)
     .option(
       '--if-version <version>',
       'only if the key has this version, or is `absent` or `present`',
       conditionArgument,
     )
     .option('--header <key=value>', 'header to add to every record (repeatable)', listArgument)
+  return withEncodeOptions(command, parts)
 }
 
 function conditionArgument(text: string): number | 'absent' | 'present' {

@@ -1,8 +1,8 @@
 /** `stratalog produce`: writes records from a file or standard input to a topic. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
-import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { choice, integerArgument, lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Input is UTF-8, unless a byte order mark or --encoding names another encoding. --encoding binary keeps all bytes.
@@ -19,10 +19,12 @@ With a schema, keys or values are read as JSON and encoded. --format jsonl also 
 If the command exits early, it prints the line up to which all records are acknowledged; use --skip-lines to resume after it.
 `
 
-export function produceCommand(): Command {
-  const command = new Command('produce')
-    .description('produce records from lines, CSV or JSON on standard input or in a file')
-    .argument('<topic>')
+export function addProduceCommand(program: Command): void {
+  const command = subcommand(
+    program,
+    'produce <topic>',
+    'produce records from lines, CSV or JSON on standard input or in a file',
+  )
   withInputOptions(command, 'record', '{key, value, headers, timestamp, partition}')
     .option('--key <key>', 'the key of every record')
     .option('--partition <number>', 'write to this partition only', integerArgument(0, 2 ** 31 - 1))
@@ -36,7 +38,7 @@ export function produceCommand(): Command {
     )
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', HELP)
-  return withClusterOptions(withEncodeOptions(command, ['value', 'key'])).action(
+  withClusterOptions(withEncodeOptions(command, ['value', 'key'])).action(
     lazyActions(() => import('../produce/run-produce.ts'))('runProduce'),
   )
 }

@@ -1,10 +1,17 @@
 /** `stratalog queue`: puts, processes, inspects and administers the jobs of work queues. */
 import { parseDuration } from '@stratalog/proto'
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
 import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
-import { clusterSubcommand, durationArgument, integerArgument, lazyActions, listArgument } from './shared-options.ts'
+import {
+  clusterSubcommand,
+  durationArgument,
+  integerArgument,
+  lazyActions,
+  listArgument,
+  subcommand,
+} from './shared-options.ts'
 
 const PUT_HELP = `
 Input is read as by \`stratalog produce\`: each line is enqueued as one job, byte for byte, as soon as it is read. For a job with line breaks
@@ -38,8 +45,8 @@ const show = lazyActions(() => import('../queue/show-jobs.ts'))
 const jobs = lazyActions(() => import('../queue/job-actions.ts'))
 const control = lazyActions(() => import('../queue/control-actions.ts'))
 
-export function queueCommand(): Command {
-  const queue = new Command('queue').description('put, process and inspect jobs, and control their queues')
+export function addQueueCommand(program: Command): void {
+  const queue = subcommand(program, 'queue', 'put, process and inspect jobs, and control their queues')
   addPutCommand(queue)
   addWorkerCommands(queue)
   addInspectionCommands(queue)
@@ -48,7 +55,6 @@ export function queueCommand(): Command {
   for (const command of queue.commands) {
     if (PRINTING_COMMANDS.includes(command.name())) withDecodeOptions(command)
   }
-  return queue
 }
 
 function queueSubcommand(queue: Command, name: string, description: string): Command {
@@ -111,18 +117,10 @@ function addInspectionCommands(queue: Command): void {
     'show only this state (default: all except dead). Delayed jobs await a retry, or were put with --delay'
   groupSubcommand(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
-    .option(
-      '--count <count>',
-      'the maximum number of jobs (default: 100 in a table, otherwise all)',
-      integerArgument(1, COUNT_MAX),
-    )
+    .addOption(listingCountOption('jobs'))
     .action(show('showJobs'))
   queueSubcommand(queue, 'schedules', 'list schedules with their next run time and the user who owns them')
-    .option(
-      '--count <count>',
-      'the maximum number of schedules (default: 100 in a table, otherwise all)',
-      integerArgument(1, COUNT_MAX),
-    )
+    .addOption(listingCountOption('schedules'))
     .action(show('showSchedules'))
   groupSubcommand(queue, 'get', 'show one job, schedule or dead letter')
     .argument('<id>', JOB_ID_HELP)
@@ -171,6 +169,11 @@ function withBindingOptions(command: Command): Command {
     )
     .option('--header <key=value>', 'a required header; omit =value to match any value (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
+}
+
+function listingCountOption(noun: string): Option {
+  const help = `the maximum number of ${noun} (default: 100 in a table, otherwise all)`
+  return new Option('--count <count>', help).argParser(integerArgument(1, COUNT_MAX))
 }
 
 function deadOption(): Option {

@@ -1,5 +1,5 @@
 /** `stratalog quota`: manages client quotas. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   byteCountArgument,
   choiceListArgument,
@@ -7,6 +7,7 @@ import {
   integerArgument,
   lazyActions,
   positiveNumberArgument,
+  subcommand,
 } from './shared-options.ts'
 
 const KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'connection_creation_rate']
@@ -19,11 +20,11 @@ then user, then client id, each before its default.
 `
 const run = lazyActions(() => import('../security/quota-actions.ts'))
 
-export function quotaCommand(): Command {
-  const quota = new Command('quota').description('manage client quotas')
+export function addQuotaCommand(program: Command): void {
+  const quota = subcommand(program, 'quota', 'manage client quotas')
   withEntityOptions(clusterSubcommand(quota, 'set', 'set quotas for a user, a client id, both, or an IP address'))
-    .option('--producer-byte-rate <bytes>', 'bytes produced per second, such as 10MiB', byteCountArgument())
-    .option('--consumer-byte-rate <bytes>', 'bytes consumed per second, such as 10MiB', byteCountArgument())
+    .option('--producer-byte-rate <bytes>', 'bytes produced per second, such as 10MiB', byteCountArgument)
+    .option('--consumer-byte-rate <bytes>', 'bytes consumed per second, such as 10MiB', byteCountArgument)
     .option('--controller-mutation-rate <count>', 'partitions created or deleted per second', positiveNumberArgument)
     .option(
       '--connection-creation-rate <count>',
@@ -38,7 +39,6 @@ export function quotaCommand(): Command {
   )
     .option('--key <name>', `only ${KEYS.join(', ')} (repeatable)`, choiceListArgument(KEYS))
     .action(run('removeQuotas'))
-  return quota
 }
 
 function withEntityOptions(command: Command): Command {

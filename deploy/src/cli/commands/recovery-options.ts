@@ -13,17 +13,15 @@ export function withRecoveryOptions(command: Command): Command {
 
 /** A recovery that includes the controllers can also run on a stopped broker. */
 export function withClusterRecoveryOptions(command: Command): Command {
-  return withRecoveryOptions(command)
-    .addOption(
-      new Option('--data <dir>', 'data directory of a stopped surviving broker; repeatable, for further disks')
-        .argParser(listArgument)
-        .conflicts('bootstrap'),
-    )
-    .addOption(new Option('--processes <count>', 'the number of brokers on that host').conflicts('bootstrap'))
-    .addOption(new Option('--config <file>', "that broker's configuration file").conflicts('bootstrap'))
-    .addOption(
-      new Option('--set <name=value>', 'a setting of that broker (repeatable)')
-        .argParser(pairArgument)
-        .conflicts('bootstrap'),
-    )
+  withRecoveryOptions(command)
+  const options = [
+    new Option('--data <dir>', 'data directory of a stopped surviving broker; repeatable, for further disks').argParser(
+      listArgument,
+    ),
+    new Option('--processes <count>', 'the number of brokers on that host'),
+    new Option('--config <file>', "that broker's configuration file"),
+    new Option('--set <name=value>', 'a setting of that broker (repeatable)').argParser(pairArgument),
+  ]
+  for (const option of options) command.addOption(option.conflicts('bootstrap'))
+  return command
 }

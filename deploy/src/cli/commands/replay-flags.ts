@@ -54,7 +54,7 @@ export const RANGE_FLAGS = {
   splitSize: parsed(
     '--split-size <bytes>',
     'approximate size of a split, such as 64MiB',
-    byteCountArgument(),
+    byteCountArgument,
     (splitBytes) => ({ splitBytes }),
   ),
   splits: parsed(
@@ -86,7 +86,7 @@ export const READ_FLAGS = {
   rateLimit: parsed(
     '--rate-limit <bytes>',
     'maximum total bytes read per second, such as 50MiB',
-    byteCountArgument(),
+    byteCountArgument,
     (bytesPerSecondMax) => ({ bytesPerSecondMax }),
   ),
   skipCorrupt: toggle('--skip-corrupt', 'skip and report corrupt batches instead of failing', { skipCorrupt: true }),

@@ -1,8 +1,8 @@
 /** `stratalog replay`: reads a bounded part of the log in parallel, into files, standard output or another topic. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
 import { FILTER_FLAGS, OUTPUT_FLAGS, RANGE_FLAGS, READ_FLAGS, SOURCE_FLAGS, withFlags } from './replay-flags.ts'
-import { lazyActions, withClusterOptions } from './shared-options.ts'
+import { lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const DATA_HELP = "read tiered history, a backup or a broker's data directory instead of a cluster (read-only)"
 const HELP = `
@@ -32,10 +32,12 @@ Examples:
   stratalog replay orders --into orders-24 --partitions 24 --checkpoint copy --append
 `
 
-export function replayCommand(): Command {
-  const command = new Command('replay')
-    .description('read a bounded range of topics in parallel, into files, standard output or another topic')
-    .argument('[topic...]', 'topics to read; in tiered history or a backup, also topic ids')
+export function addReplayCommand(program: Command): void {
+  const command = subcommand(
+    program,
+    'replay',
+    'read a bounded range of topics in parallel, into files, standard output or another topic',
+  ).argument('[topic...]', 'topics to read; in tiered history or a backup, also topic ids')
   withFlags(command.optionsGroup('Range options:'), RANGE_FLAGS)
   withSourceOptions(command, DATA_HELP)
   withFlags(command, READ_FLAGS)
@@ -43,7 +45,7 @@ export function replayCommand(): Command {
   withFlags(command.optionsGroup('Output options:'), OUTPUT_FLAGS)
   withDecodeOptions(command)
   command.optionsGroup('Options:').addHelpText('after', HELP)
-  return withClusterOptions(command).action(lazyActions(() => import('../replay/run-replay.ts'))('runReplay'))
+  withClusterOptions(command).action(lazyActions(() => import('../replay/run-replay.ts'))('runReplay'))
 }
 
 /** Adds the options of `SourceOptions`. */

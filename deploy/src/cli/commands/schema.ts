@@ -1,9 +1,9 @@
 /** `stratalog schema`: manages the subjects and settings of a schema registry. */
 import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '@stratalog/registry/client'
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { withRegistryOptions } from '../schema/registry-options.ts'
 import { schemaIdArgument, versionArgument } from './encode-options.ts'
-import { lazyActions, withClusterOptions, withJsonOption } from './shared-options.ts'
+import { lazyActions, subcommand, withClusterOptions, withJsonOption } from './shared-options.ts'
 
 const TYPES: readonly SchemaType[] = ['AVRO', 'PROTOBUF', 'JSON']
 const LEVELS: readonly CompatibilityLevel[] = [
@@ -59,26 +59,19 @@ const read = lazyActions(() => import('../schema/show-schemas.ts'))
 const write = lazyActions(() => import('../schema/schema-actions.ts'))
 const copy = lazyActions(() => import('../schema/import/run-import.ts'))
 
-export function schemaCommand(): Command {
-  const schema = new Command('schema').description('manage Avro, Protobuf and JSON schemas')
+export function addSchemaCommand(program: Command): void {
+  const schema = subcommand(program, 'schema', 'manage Avro, Protobuf and JSON schemas')
   addReadCommands(schema)
   addWriteCommands(schema)
   addSettingCommands(schema)
   for (const command of schema.commands) withRegistryOptions(withJsonOption(withClusterOptions(command)))
-  return schema
 }
 
 function addReadCommands(schema: Command): void {
-  schema
-    .command('list')
-    .description('list the subjects, or the versions of one subject')
-    .argument('[subject]')
+  subcommand(schema, 'list [subject]', 'list the subjects, or the versions of one subject')
     .option('--deleted', 'include soft-deleted subjects and versions')
     .action(read('listSchemas'))
-  schema
-    .command('get')
-    .description('print a schema')
-    .argument('[subject]')
+  subcommand(schema, 'get [subject]', 'print a schema')
     .option('--version <number>', "the subject's version (default: latest)", versionArgument)
     .option('--deleted', 'also find a soft-deleted version')
     .addOption(new Option('--id <id>', 'the schema with this id or GUID').argParser(keyArgument).conflicts('version'))
@@ -87,26 +80,21 @@ function addReadCommands(schema: Command): void {
 }
 
 function addWriteCommands(schema: Command): void {
-  withSchemaInput(schema.command('register').description('register a schema as the next version of a subject'))
+  withSchemaInput(subcommand(schema, 'register', 'register a schema as the next version of a subject'))
     .option('--normalize', 'ignore differences in order that have no meaning')
     .addHelpText('after', REGISTER_HELP)
     .action(write('registerSchema'))
-  withSchemaInput(schema.command('check').description('check whether a schema is compatible with a subject'))
+  withSchemaInput(subcommand(schema, 'check', 'check whether a schema is compatible with a subject'))
     .option('--version <number>', 'compare with this version only (default: as a registration does)', versionArgument)
     .addHelpText('after', CHECK_HELP)
     .action(write('checkSchema'))
-  schema
-    .command('delete')
-    .description('delete a subject, or one of its versions')
-    .argument('<subject>')
+  subcommand(schema, 'delete <subject>', 'delete a subject, or one of its versions')
     .option('--version <number>', 'only this version, or latest', versionArgument)
     .option('--permanent', 'also remove the schemas; records with their ids can no longer be decoded')
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', DELETE_HELP)
     .action(write('deleteSchemas'))
-  schema
-    .command('import')
-    .description('copy another registry, and keep its ids')
+  subcommand(schema, 'import', 'copy another registry, and keep its ids')
     .requiredOption('--from <url>', 'the registry to copy, as http[s]://[USER:PASSWORD@]HOST:PORT')
     .option('--from-ca <file>', 'its CA certificate')
     .option('--from-token-file <file>', 'file containing a bearer token for it')
@@ -116,10 +104,10 @@ function addWriteCommands(schema: Command): void {
 }
 
 function addSettingCommands(schema: Command): void {
-  withSettingOptions(schema.command('compatibility').description('show or set the compatibility level'), LEVELS)
+  withSettingOptions(subcommand(schema, 'compatibility', 'show or set the compatibility level'), LEVELS)
     .addHelpText('after', COMPATIBILITY_HELP)
     .action(write('manageCompatibility'))
-  withSettingOptions(schema.command('mode').description('show or set the mode, such as read-only'), MODES)
+  withSettingOptions(subcommand(schema, 'mode', 'show or set the mode, such as read-only'), MODES)
     .option('--force', 'with --set IMPORT: even if there are schemas')
     .addHelpText('after', MODE_HELP)
     .action(write('manageMode'))

@@ -1,5 +1,5 @@
 /** `stratalog security`: generates, checks and revokes the certificates of a secured cluster, and its settings. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   BROKER_ID_MAX,
   clusterSubcommand,
@@ -7,8 +7,9 @@ import {
   integerListArgument,
   lazyActions,
   listArgument,
+  localSubcommand,
+  subcommand,
   withClusterOptions,
-  withOutputOption,
 } from './shared-options.ts'
 
 /** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
@@ -20,20 +21,16 @@ const PROCESSES_HELP = 'the number of brokers per host, for its certificate, and
 const BROKER_HELP = 'broker id, address and additional host names (repeatable)'
 const run = lazyActions(() => import('../security/security-actions.ts'))
 
-export function securityCommand(): Command {
-  const security = new Command('security').description('manage the certificates and settings of a secured cluster')
-  withOutputOption(
-    security.command('init').description('generate the CA, broker and administrator files for a new secured cluster'),
-  )
+export function addSecurityCommand(program: Command): void {
+  const security = subcommand(program, 'security', 'manage the certificates and settings of a secured cluster')
+  localSubcommand(security, 'init', 'generate the CA, broker and administrator files for a new secured cluster')
     .requiredOption('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
     .option('--processes <count>', PROCESSES_HELP, integerArgument(1, PROCESS_COUNT_MAX))
     .option('--dir <directory>', 'output directory', 'security')
     .option('--cluster-id <name>', 'cluster id; for an existing cluster, its current id (default: a new one)')
     .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('initSecurity'))
-  withOutputOption(
-    security.command('issue').description('issue certificates for new or moved brokers and for clients, or renew all'),
-  )
+  localSubcommand(security, 'issue', 'issue certificates for new or moved brokers and for clients, or renew all')
     .option('--renew', 'renew the certificates of all brokers and clients, including the administrator')
     .option('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
     .option('--processes <count>', PROCESSES_HELP, integerArgument(1, PROCESS_COUNT_MAX))
@@ -41,9 +38,11 @@ export function securityCommand(): Command {
     .option('--dir <directory>', 'the directory of `security init`', 'security')
     .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('issueCertificates'))
-  security
-    .command('kubernetes-secret')
-    .description("print the brokers' certificates and keys as a Kubernetes Secret, for `kubectl apply -f -`")
+  subcommand(
+    security,
+    'kubernetes-secret',
+    "print the brokers' certificates and keys as a Kubernetes Secret, for `kubectl apply -f -`",
+  )
     .option('--dir <directory>', 'the directory of `security init`', 'security')
     .option('--name <name>', 'the name of the Secret', 'stratalog-brokers')
     .action(run('printKubernetesSecret'))
@@ -53,20 +52,17 @@ export function securityCommand(): Command {
     'connect to every broker as a client; exit status 6 if one is not secured',
   ).action(run('checkSecurity'))
   addRevocationCommands(security)
-  return security
 }
 
 function addRevocationCommands(security: Command): void {
   withCertificateOptions(
-    security
-      .command('revoke')
-      .description('revoke client or broker certificates on all brokers, including open connections'),
+    subcommand(security, 'revoke', 'revoke client or broker certificates on all brokers, including open connections'),
   )
     .option('--dir <directory>', 'the directory of `security init`, for --broker and --client', 'security')
     .option('--dry-run', 'only check that the revocation would be accepted')
     .option('--yes', 'do not ask for confirmation')
     .action(runRevocation('revokeCertificates'))
-  withCertificateOptions(security.command('unrevoke').description('undo a revocation'))
+  withCertificateOptions(subcommand(security, 'unrevoke', 'undo a revocation'))
     .argument('[id...]', 'as shown by `security revocations`')
     .option('--dir <directory>', 'accepted as for `security revoke`; the directory is not read')
     .option('--dry-run', 'only show which revocations would be removed')

@@ -19,27 +19,34 @@ export function lazyActions<Module>(
     }
 }
 
+/** Adds a subcommand, which inherits its parent's settings such as error handling, and returns it. */
+export function subcommand(parent: Command, nameAndArguments: string, description: string): Command {
+  return parent.command(nameAndArguments).description(description).helpCommand(false)
+}
+
+/** Adds a subcommand that prints a result without connecting to a cluster, and returns it. */
+export function localSubcommand(parent: Command, nameAndArguments: string, description: string): Command {
+  return withOutputOption(subcommand(parent, nameAndArguments, description))
+}
+
 /** Adds a subcommand that connects to a cluster, and returns it. */
 export function clusterSubcommand(parent: Command, nameAndArguments: string, description: string): Command {
-  return withClusterOptions(parent.command(nameAndArguments).description(description))
+  return withClusterOptions(subcommand(parent, nameAndArguments, description))
 }
 
 export function withClusterOptions(command: Command): Command {
-  return withSecurityOptions(
-    withOutputOption(
-      command
-        .option(
-          '--bootstrap <addresses>',
-          'bootstrap brokers, HOST:PORT[,...] (or STRATALOG_BOOTSTRAP; default 127.0.0.1:9400)',
-        )
-        .option('--timeout <ms>', 'timeout of each request', integerArgument(1, 3_600_000)),
-    ),
-  )
+  command
+    .option(
+      '--bootstrap <addresses>',
+      'bootstrap brokers, HOST:PORT[,...] (or STRATALOG_BOOTSTRAP; default 127.0.0.1:9400)',
+    )
+    .option('--timeout <ms>', 'timeout of each request', integerArgument(1, 3_600_000))
+  return withSecurityOptions(withOutputOption(command))
 }
 
 /** Adds the TLS and authentication options. None takes a password, as any local user can read process arguments. */
 function withSecurityOptions(command: Command): Command {
-  const options: readonly (readonly [string, string])[] = [
+  return withOptionGroup(command, 'Options for secured clusters:', [
     ['--profile <file>', 'profile name, or a connection file as written by `security init` (or STRATALOG_PROFILE)'],
     ['--tls-ca <file>', 'CA certificate; `system` for the CAs that Node trusts; `none` to log in without TLS'],
     ['--tls-cert <file>', 'client certificate for mTLS'],
@@ -47,14 +54,16 @@ function withSecurityOptions(command: Command): Command {
     ['--login <user>', 'user to authenticate as'],
     ['--password-file <file>', "file containing the user's password"],
     ['--token-file <file>', 'file containing an authentication token'],
-  ]
-  for (const [flags, description] of options) {
-    command.addOption(new Option(flags, description).helpGroup('Options for secured clusters:'))
-  }
+  ])
+}
+
+/** Adds options that the help lists under their own heading. */
+export function withOptionGroup(command: Command, heading: string, options: readonly [string, string][]): Command {
+  for (const [flags, description] of options) command.addOption(new Option(flags, description).helpGroup(heading))
   return command
 }
 
-export function withOutputOption(command: Command): Command {
+function withOutputOption(command: Command): Command {
   return command.addOption(choice('--output <format>', 'format of results and errors', ['table', 'json', 'jsonl']))
 }
 
@@ -96,17 +105,15 @@ export function positiveNumberArgument(text: string): number {
   return value
 }
 
-/** Returns a parser for a size of at least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
-export function byteCountArgument(): (text: string) => number {
-  return (text) => {
-    const [, amount = '', prefix = '', suffix = ''] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i?b)?|b)?$/i.exec(text) ?? []
-    const base = suffix.toLowerCase() === 'b' ? 1000 : 1024
-    const bytes = Math.round(Number(amount) * base ** '-kmgt'.indexOf(prefix.toLowerCase() || '-'))
-    if (amount === '' || !Number.isSafeInteger(bytes) || bytes < 1) {
-      throw new InvalidArgumentError('It must be a number of bytes above 0, such as 65536, 64MiB or 1.5g.')
-    }
-    return bytes
+/** Parses a size of at least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
+export function byteCountArgument(text: string): number {
+  const [, amount = '', prefix = '', suffix = ''] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i?b)?|b)?$/i.exec(text) ?? []
+  const base = suffix.toLowerCase() === 'b' ? 1000 : 1024
+  const bytes = Math.round(Number(amount) * base ** '-kmgt'.indexOf(prefix.toLowerCase() || '-'))
+  if (amount === '' || !Number.isSafeInteger(bytes) || bytes < 1) {
+    throw new InvalidArgumentError('It must be a number of bytes above 0, such as 65536, 64MiB or 1.5g.')
   }
+  return bytes
 }
 
 export function integerListArgument(min: number, max: number): (text: string, previous?: number[]) => number[] {

@@ -1,8 +1,15 @@
 /** `stratalog site`: the active site and the standby site, and the commands for the loss of a site. */
 
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import { clusterSubcommand, lazyActions, listArgument, pairArgument, withOutputOption } from './shared-options.ts'
+import {
+  clusterSubcommand,
+  lazyActions,
+  listArgument,
+  localSubcommand,
+  pairArgument,
+  subcommand,
+} from './shared-options.ts'
 
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const runRejoin = lazyActions(() => import('../cluster/rejoin-site.ts'))
@@ -13,8 +20,8 @@ site to reverse the switch. Both sites must be up: if the active site is lost, u
 `
 const run = lazyActions(() => import('../site/site-actions.ts'))
 
-export function siteCommand(): Command {
-  const site = new Command('site').description('show the lag of the standby site, and make it the active site')
+export function addSiteCommand(program: Command): void {
+  const site = subcommand(program, 'site', 'show the lag of the standby site, and make it the active site')
   clusterSubcommand(site, 'status', 'show the sites, the lag of the standby, and the progress of a switch').action(
     run('showSites'),
   )
@@ -24,18 +31,13 @@ export function siteCommand(): Command {
     .addHelpText('after', SWITCH_HELP)
     .action(run('switchSite'))
   addSiteRecoveryCommands(site)
-  return site
 }
 
 function addSiteRecoveryCommands(site: Command): void {
-  withClusterRecoveryOptions(
-    site.command('promote').description('make a site active after losing the other; may lose records'),
-  )
+  withClusterRecoveryOptions(subcommand(site, 'promote', 'make a site active after losing the other; may lose records'))
     .argument('<site>', 'the surviving site')
     .action(runRecovery('promoteSite'))
-  withOutputOption(
-    site.command('rejoin').description("set aside the data of this host's fenced brokers, so that they can join again"),
-  )
+  localSubcommand(site, 'rejoin', "set aside the data of this host's fenced brokers, so that they can join again")
     .option('--config <file>', "the broker's configuration file")
     .option('--data <dir>', 'its data directory; repeatable, for further disks', listArgument)
     .option('--processes <count>', 'the number of brokers on this host')

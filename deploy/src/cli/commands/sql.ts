@@ -1,9 +1,10 @@
 /** `stratalog sql`: queries topics with DuckDB. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { withRegistryOptions } from '../schema/registry-options.ts'
 import { withSourceOptions } from './replay.ts'
-import { lazyActions, withClusterOptions, withJsonOption } from './shared-options.ts'
+import { lazyActions, subcommand, withClusterOptions, withJsonOption } from './shared-options.ts'
 
+const FORMATS = ['table', 'csv', 'json', 'ndjson']
 const HELP = `
 Each topic is a table with the columns _partition, _offset, _timestamp, _key, _headers and _rest, and a column for each field of
 its values. Put a name with a dot or a hyphen in double quotes. The dialect is DuckDB's, and the time zone is UTC.
@@ -22,19 +23,11 @@ Examples:
   stratalog sql --file report.sql
 `
 
-export function sqlCommand(): Command {
-  const command = new Command('sql')
-    .description('query topics with SQL')
+export function addSqlCommand(program: Command): void {
+  const command = subcommand(program, 'sql', 'query topics with SQL')
     .argument('[query]', 'statements, separated by semicolons (default: standard input)')
     .option('--file <file>', 'read the statements from a file')
-    .addOption(
-      new Option('--format <format>', 'format of results (default: that of --output)').choices([
-        'table',
-        'csv',
-        'json',
-        'ndjson',
-      ]),
-    )
+    .addOption(new Option('--format <format>', 'format of results (default: that of --output)').choices(FORMATS))
     .option('--no-spreadsheet', 'with csv: write exact text, without an apostrophe before formulas')
     .option('--latest', 'show only the current row of each key (default for topics with table.mode=upsert)')
     .option('--no-latest', 'show every record, also of topics with table.mode=upsert')
@@ -52,5 +45,5 @@ export function sqlCommand(): Command {
     .option('--no-table', "read only the log, and not the topics' Iceberg tables")
     .option('--no-prune', 'read all records, so that all of them determine the columns')
   withRegistryOptions(command).optionsGroup('Options:').addHelpText('after', HELP)
-  return withJsonOption(withClusterOptions(command)).action(lazyActions(() => import('../sql/run-sql.ts'))('runSql'))
+  withJsonOption(withClusterOptions(command)).action(lazyActions(() => import('../sql/run-sql.ts'))('runSql'))
 }

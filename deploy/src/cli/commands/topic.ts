@@ -1,33 +1,33 @@
 /** `stratalog topic`: create, list, describe, alter, grow, delete and undelete topics, and delete records. */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type DeletionEnd, parseRecordPosition } from '../input/record-position.ts'
-import { clusterSubcommand, integerArgument, lazyActions, listArgument, pairArgument } from './shared-options.ts'
+import {
+  clusterSubcommand,
+  integerArgument,
+  lazyActions,
+  listArgument,
+  pairArgument,
+  subcommand,
+} from './shared-options.ts'
 
 const PARTITIONS_MAX = 10_000
 const REPLICATION_FACTOR_MAX = 32_767
+const factorArgument = integerArgument(1, REPLICATION_FACTOR_MAX)
 const runDeletion = lazyActions(() => import('../topic/deletion-actions.ts'))
 const run = lazyActions(() => import('../topic/topic-actions.ts'))
 
-export function topicCommand(): Command {
-  const topic = new Command('topic').description('create, list, describe, alter, grow, delete and undelete topics')
+export function addTopicCommand(program: Command): void {
+  const topic = subcommand(program, 'topic', 'create, list, describe, alter, grow, delete and undelete topics')
   clusterSubcommand(topic, 'create <name>', 'create a topic')
     .option('--partitions <count>', "number of partitions (default: the broker's)", integerArgument(1, PARTITIONS_MAX))
-    .option(
-      '--replication-factor <count>',
-      "replicas per partition (default: the broker's)",
-      integerArgument(1, REPLICATION_FACTOR_MAX),
-    )
+    .option('--replication-factor <count>', "replicas per partition (default: the broker's)", factorArgument)
     .option('--config <key=value>', 'topic setting (repeatable)', pairArgument)
     .addOption(setOption())
     .option('--if-not-exists', 'do not fail if the topic exists')
     .option('--dry-run', 'check only')
     .action(run('createTopic'))
   clusterSubcommand(topic, 'fork <source> <name>', 'create a writable copy of a tiered topic, with the same offsets')
-    .option(
-      '--replication-factor <count>',
-      "replicas per partition (default: the source's)",
-      integerArgument(1, REPLICATION_FACTOR_MAX),
-    )
+    .option('--replication-factor <count>', "replicas per partition (default: the source's)", factorArgument)
     .option('--config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
     .addOption(setOption())
     .option('--dry-run', 'check only')
@@ -45,7 +45,7 @@ export function topicCommand(): Command {
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
     .addOption(
       new Option('--replication-factor <count>', 'add or remove replicas until every partition has this many')
-        .argParser(integerArgument(1, REPLICATION_FACTOR_MAX))
+        .argParser(factorArgument)
         .conflicts(['config', 'unset']),
     )
     .option('--wait', 'wait until the replication factor has changed')
@@ -67,7 +67,6 @@ export function topicCommand(): Command {
     .option('--force', 'delete even if misplaced keys may get an older value')
     .option('--dry-run', 'show what would be deleted')
     .action(run('deleteRecords'))
-  return topic
 }
 
 function addDeletionCommands(topic: Command): void {

@@ -1,6 +1,6 @@
 /** `stratalog transaction`: lists and aborts open transactions. */
-import { Command, InvalidArgumentError } from 'commander'
-import { clusterSubcommand, lazyActions } from './shared-options.ts'
+import { type Command, InvalidArgumentError } from 'commander'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const ABORT_HELP = `
 Specify the transaction as \`transaction list\` prints it: PRODUCER:EPOCH, such as 4201:7. Its records are discarded, and its client
@@ -8,8 +8,8 @@ receives an error and can start a new transaction. A committed transaction stays
 `
 const run = lazyActions(() => import('../transaction/transaction-actions.ts'))
 
-export function transactionCommand(): Command {
-  const transaction = new Command('transaction').description('list and abort transactions that block consumers')
+export function addTransactionCommand(program: Command): void {
+  const transaction = subcommand(program, 'transaction', 'list and abort transactions that block consumers')
   clusterSubcommand(
     transaction,
     'list',
@@ -20,7 +20,6 @@ export function transactionCommand(): Command {
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', ABORT_HELP)
     .action(run('abortTransaction'))
-  return transaction
 }
 
 function transactionArgument(text: string): { readonly producerId: number; readonly producerEpoch: number } {

@@ -1,24 +1,19 @@
 /** `stratalog user`: manages users that authenticate with a password. */
-import { Command, Option } from 'commander'
-import { choice, clusterSubcommand, integerArgument, lazyActions } from './shared-options.ts'
+import { type Command, Option } from 'commander'
+import { choice, clusterSubcommand, integerArgument, lazyActions, subcommand } from './shared-options.ts'
 
+const MECHANISMS = ['both', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 const PASSWORD_HELP = `
 The command prompts for the password on a terminal, and otherwise reads it from standard input: \`stratalog user add app < password.txt\`.
 One trailing newline is removed. Only a password verifier is sent and stored.
 `
 const userAction = lazyActions(() => import('../security/user-actions.ts'))
 
-export function userCommand(): Command {
-  const user = new Command('user').description('manage users that authenticate with a password')
+export function addUserCommand(program: Command): void {
+  const user = subcommand(program, 'user', 'manage users that authenticate with a password')
   clusterSubcommand(user, 'add <name>', 'create a user, or change its password with --replace')
     .option('--replace', 'change the password of an existing user')
-    .addOption(
-      choice('--mechanism <name>', 'SCRAM mechanisms to create credentials for', [
-        'both',
-        'SCRAM-SHA-256',
-        'SCRAM-SHA-512',
-      ]),
-    )
+    .addOption(choice('--mechanism <name>', 'SCRAM mechanisms to create credentials for', MECHANISMS))
     .option('--iterations <count>', 'hash iterations, 4096 to 16384', integerArgument(4096, 16_384), 4096)
     .addOption(new Option('--password [text]').hideHelp())
     .addHelpText('after', PASSWORD_HELP)
@@ -27,5 +22,4 @@ export function userCommand(): Command {
   clusterSubcommand(user, 'remove <name>', "remove a user's password credentials")
     .option('--yes', 'do not ask for confirmation')
     .action(userAction('removeUser'))
-  return user
 }

@@ -9,7 +9,7 @@ import type { ClusterOptions } from '../cluster/connect.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import type { DecodeFlags } from '../schema/registry-options.ts'
 
-export interface ConsumeOptions extends ClusterOptions, DecodeFlags {
+export interface ConsumeOptions extends ClusterOptions<'uncommitted' | 'follow' | 'quiet'>, DecodeFlags {
   readonly from: string
   readonly tail?: number
   readonly tailEach?: number
@@ -20,10 +20,7 @@ export interface ConsumeOptions extends ClusterOptions, DecodeFlags {
   readonly pattern?: string
   readonly instanceId?: string
   readonly rack?: string
-  readonly uncommitted?: true
-  readonly follow?: true
   readonly format?: string
-  readonly quiet?: true
 }
 
 export interface GroupConsumeRequest {

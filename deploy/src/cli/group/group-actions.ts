@@ -63,7 +63,7 @@ export async function listGroups(options: ClusterOptions & { readonly state?: re
 
 export async function describeGroup(
   groupId: string,
-  options: ClusterOptions & { readonly watch?: true; readonly interval: number },
+  options: ClusterOptions<'watch'> & { readonly interval: number },
 ): Promise<void> {
   const { output } = options
   if (options.watch === undefined) {
@@ -96,7 +96,7 @@ export async function showLag(groupId: string | undefined, options: GroupLagOpti
 
 export async function deleteOffsets(
   groupId: string,
-  options: ClusterOptions & { readonly topic: readonly string[]; readonly yes?: true },
+  options: ClusterOptions<'yes'> & { readonly topic: readonly string[] },
 ): Promise<void> {
   const selections = parseTopicSelections(options.topic)
   await withClient(options, async ({ admin }) => {
@@ -112,7 +112,7 @@ export async function deleteOffsets(
   })
 }
 
-export async function deleteGroup(groupId: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
+export async function deleteGroup(groupId: string, options: ClusterOptions<'yes'>): Promise<void> {
   const warning = `This deletes group ${groupId} and its committed offsets.`
   await confirm({ warning, name: groupId, declinedMessage: `group ${groupId} was not deleted` }, options.yes === true)
   await withClient(options, ({ admin }) => withGroupSuggestion(admin, groupId, () => admin.deleteGroup(groupId)))

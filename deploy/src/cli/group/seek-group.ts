@@ -24,11 +24,9 @@ const GROUP_PREFIX = 'group:'
 
 type Selection = NonNullable<OffsetReset['partitions']>
 
-interface SeekOptions extends ClusterOptions {
+interface SeekOptions extends ClusterOptions<'dryRun' | 'yes'> {
   readonly to: string
   readonly topic?: readonly string[]
-  readonly dryRun?: true
-  readonly yes?: true
 }
 
 /** Errors: `USAGE`, `GROUP_NOT_EMPTY`, `GROUP_ID_NOT_FOUND`, and the error of the first partition that fails. */

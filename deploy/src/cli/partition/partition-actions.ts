@@ -36,7 +36,7 @@ const PARTITION_COLUMNS: readonly Column<ListedPartition>[] = [
 
 export async function listPartitions(
   topics: readonly string[],
-  options: ClusterOptions & { readonly internal?: true; readonly problems?: true },
+  options: ClusterOptions<'internal' | 'problems'>,
 ): Promise<void> {
   const { internal: includeInternal, problems: onlyProblems, output } = options
   const [partitions, allTopics] = await withClient(options, ({ admin }) =>
@@ -69,7 +69,7 @@ export async function showPartitions(
 export async function movePartition(
   topic: string,
   partition: number,
-  options: ClusterOptions & { readonly to: readonly number[]; readonly dryRun?: true; readonly wait?: true },
+  options: ClusterOptions<'dryRun' | 'wait'> & { readonly to: readonly number[] },
 ): Promise<void> {
   const { to: replicas, dryRun: validateOnly, wait, output } = options
   await withClient(options, async ({ admin }) => {

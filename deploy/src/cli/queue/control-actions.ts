@@ -11,9 +11,8 @@ import { printWarning } from '../output/warning.ts'
 import { type Binding, bindingText, controlsAsJson, rateLimitText, readControls } from './group-controls.ts'
 import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 
-interface BindingOptions extends QueueOptions {
+interface BindingOptions extends QueueOptions<'yes'> {
   readonly key?: readonly string[]
-  readonly yes?: true
   readonly header?: readonly string[]
 }
 

@@ -33,11 +33,7 @@ export async function takeJobs(
 }
 
 /** Removes jobs or dead letters by id. Errors: `NOT_FOUND` for unknown ids, after the others are removed. */
-export async function removeJobs(
-  name: string,
-  ids: readonly string[],
-  options: QueueOptions & { readonly dead?: true },
-): Promise<void> {
+export async function removeJobs(name: string, ids: readonly string[], options: QueueOptions<'dead'>): Promise<void> {
   const removed: string[] = []
   const missing: string[] = []
   await withExistingQueue(name, options, async (queue) => {
@@ -56,7 +52,7 @@ export async function removeJobs(
   if (missing.length > 0) throw jobsNotFound(name, missing, options.dead === true)
 }
 
-export async function purgeQueue(name: string, options: QueueOptions & { readonly yes?: true }): Promise<void> {
+export async function purgeQueue(name: string, options: QueueOptions<'yes'>): Promise<void> {
   const warning = `All jobs of ${name} will be removed, including those that workers hold.`
   await withExistingQueue(name, options, async (queue) => {
     await confirm({ warning, name, declinedMessage: 'no job was removed' }, options.yes === true)

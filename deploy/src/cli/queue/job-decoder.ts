@@ -5,7 +5,7 @@ import type { DecodeFlags } from '../schema/registry-options.ts'
 import type { DecodedValue } from './job-output.ts'
 import type { QueueOptions } from './open-queue.ts'
 
-export type JobPrintOptions = QueueOptions & DecodeFlags
+export type JobPrintOptions<Switch extends string = never> = QueueOptions<Switch> & DecodeFlags
 
 type JobContent = Omit<EncodedRecord, 'key'> & { readonly id: string }
 

@@ -4,9 +4,7 @@ import { createQueue, type Queue } from '@stratalog/consumer'
 import { fallbackOn } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 
-export interface QueueOptions extends ClusterOptions {
-  readonly group?: string
-}
+export type QueueOptions<Switch extends string = never> = ClusterOptions<Switch> & { readonly group?: string }
 
 /** Runs an action that puts or takes jobs. The queue is created on first use. */
 export async function withQueue<Result>(

@@ -119,9 +119,8 @@ class JobProgram {
 }
 
 /** Durations are in ms. */
-interface RunOptions extends QueueOptions {
+interface RunOptions extends QueueOptions<'exclusive'> {
   readonly concurrency: number
-  readonly exclusive?: true
   readonly jobTimeout?: number
   readonly stopTimeout: number
 }

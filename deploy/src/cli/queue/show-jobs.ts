@@ -105,11 +105,7 @@ export async function showSchedules(name: string, options: ListOptions): Promise
 }
 
 /** Prints one job or dead letter. Errors: `NOT_FOUND` for an unknown id. */
-export async function showJob(
-  name: string,
-  id: string,
-  options: JobPrintOptions & { readonly dead?: true; readonly value?: true },
-): Promise<void> {
+export async function showJob(name: string, id: string, options: JobPrintOptions<'dead' | 'value'>): Promise<void> {
   await withDecoder(name, options, async (queue, decoder) => {
     const found = await (options.dead ? queue.dead.getJob(id) : queue.getJob(id))
     if (found === null) throw jobsNotFound(name, [id], options.dead === true)

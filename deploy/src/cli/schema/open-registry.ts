@@ -5,7 +5,7 @@ import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/reg
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from './registry-options.ts'
 
-export type RegistryCommandOptions = ClusterOptions & RegistryFlags
+export type RegistryCommandOptions<Switch extends string = never> = ClusterOptions<Switch> & RegistryFlags
 
 /** Returns null if the cluster's own registry is to be used. Errors: `USAGE`, INVALID_CONFIG, file errors. */
 export function foreignRegistry(options: RegistryCommandOptions): SchemaRegistryClient | null {

@@ -1,7 +1,8 @@
 /** Options that select another schema registry than the cluster's own, and that turn decoding off. */
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { readUserFile, usageError } from '../../diagnostics/command-error.ts'
+import { withOptionGroup } from '../commands/shared-options.ts'
 
 export interface RegistryFlags {
   readonly schemaRegistry?: string | undefined
@@ -25,16 +26,12 @@ export interface RegistryAccess {
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-const HELP_GROUP = 'Options for another schema registry:'
-
 export function withRegistryOptions(command: Command): Command {
-  const options: readonly (readonly [string, string])[] = [
+  return withOptionGroup(command, 'Options for another schema registry:', [
     ['--schema-registry <url>', "use this registry instead of the cluster's (or STRATALOG_SCHEMA_REGISTRY)"],
     ['--schema-registry-ca <file>', "the registry's CA certificate"],
     ['--schema-registry-token-file <file>', 'file containing a bearer token for the registry'],
-  ]
-  for (const [flags, description] of options) command.addOption(new Option(flags, description).helpGroup(HELP_GROUP))
-  return command
+  ])
 }
 
 /** Adds `--no-decode` and the registry options. */

@@ -36,10 +36,7 @@ interface VersionOption {
   readonly version?: number | 'latest'
 }
 
-interface DeleteOptions extends RegistryCommandOptions, VersionOption {
-  readonly permanent?: true
-  readonly yes?: true
-}
+type DeleteOptions = RegistryCommandOptions<'permanent' | 'yes'> & VersionOption
 
 const UNDECODABLE = 'can no longer be decoded, unless another version has the same schema'
 

@@ -11,9 +11,7 @@ import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
 import { REQUEST_CONCURRENCY, readVersions } from './read-subjects.ts'
 
-interface ListOptions extends RegistryCommandOptions {
-  readonly deleted?: true
-}
+type ListOptions = RegistryCommandOptions<'deleted'>
 
 interface GetOptions extends ListOptions {
   readonly version?: number | 'latest'

@@ -39,7 +39,7 @@ export async function listAcls(options: ClusterOptions & FilterOptions): Promise
 }
 
 /** Shows the matching ACLs and, once confirmed, removes exactly those, even if others have been added since. */
-export async function removeAcls(options: ClusterOptions & FilterOptions & { readonly yes?: true }): Promise<void> {
+export async function removeAcls(options: ClusterOptions<'yes'> & FilterOptions): Promise<void> {
   const filters = aclFilters(options, 'literal')
   if (filters.some((filter) => Object.keys(filter).length === 0)) {
     throw usageError('no filter given', 'specify --user, --topic, --group, --operation, ...')

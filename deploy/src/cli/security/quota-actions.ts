@@ -6,13 +6,10 @@ import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
 
-interface EntityOptions extends ClusterOptions {
+interface EntityOptions extends ClusterOptions<'userDefaults' | 'clientDefaults' | 'ipDefaults'> {
   readonly user?: string
-  readonly userDefaults?: true
   readonly client?: string
-  readonly clientDefaults?: true
   readonly ip?: string
-  readonly ipDefaults?: true
 }
 
 interface SetOptions extends EntityOptions {

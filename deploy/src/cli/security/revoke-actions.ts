@@ -23,13 +23,12 @@ import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 
-interface SelectionOptions extends ClusterOptions {
+interface SelectionOptions extends ClusterOptions<'dryRun'> {
   readonly cert?: readonly string[]
   readonly serial?: readonly string[]
   readonly issuer?: string
   readonly broker?: readonly number[]
   readonly client?: readonly string[]
-  readonly dryRun?: true
 }
 
 interface RevokeOptions extends SelectionOptions {

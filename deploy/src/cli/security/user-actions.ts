@@ -12,8 +12,7 @@ import { printDone, printListing } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { leftColumn } from '../output/table.ts'
 
-interface AddOptions extends ClusterOptions {
-  readonly replace?: true
+interface AddOptions extends ClusterOptions<'replace'> {
   readonly mechanism: ScramMechanism | 'both'
   readonly iterations: number
   /** Always rejected, because any user of the host could read it from the process arguments. */
@@ -48,7 +47,7 @@ export async function listUsers(options: ClusterOptions): Promise<void> {
   printListing(users, columns, options.output)
 }
 
-export async function removeUser(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
+export async function removeUser(name: string, options: ClusterOptions<'yes'>): Promise<void> {
   const warning = `${name} will no longer be able to authenticate with a password. Its ACLs are kept.`
   await confirm({ warning, name, declinedMessage: `user ${name} was not removed` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.security.removeUser(name))

@@ -160,13 +160,15 @@ class TerminalReporter implements Reporter {
   }
 }
 
-export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags, ReportOptions {
+export interface SqlOptions
+  extends ClusterOptions<'skipCorrupt' | 'allowIncomplete'>,
+    SourceOptions,
+    RegistryFlags,
+    ReportOptions {
   readonly file?: string
   readonly format?: ResultFormat
   readonly latest?: boolean
   readonly envelope?: ReadContext['envelope']
-  readonly skipCorrupt?: true
-  readonly allowIncomplete?: true
   /** False with `--no-spreadsheet`. */
   readonly spreadsheet: boolean
   /** False with `--no-table`. */

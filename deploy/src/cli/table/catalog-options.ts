@@ -1,7 +1,8 @@
 /** The options and variables that give a table writer its Iceberg catalog. Secrets are only in variables. */
 import type { CatalogOptions } from '@stratalog/consumer'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { usageError } from '../../diagnostics/command-error.ts'
+import { withOptionGroup } from '../commands/shared-options.ts'
 
 export interface CatalogFlags {
   readonly catalog?: string | undefined
@@ -9,12 +10,10 @@ export interface CatalogFlags {
 }
 
 export function withCatalogOptions(command: Command): Command {
-  const options = [
-    new Option('--catalog <url>', 'the Iceberg REST catalog for tables with table.catalog (or STRATALOG_CATALOG)'),
-    new Option('--catalog-warehouse <name>', 'its warehouse (or STRATALOG_CATALOG_WAREHOUSE)'),
-  ]
-  for (const option of options) command.addOption(option.helpGroup('Options for another catalog:'))
-  return command
+  return withOptionGroup(command, 'Options for another catalog:', [
+    ['--catalog <url>', 'the Iceberg REST catalog for tables with table.catalog (or STRATALOG_CATALOG)'],
+    ['--catalog-warehouse <name>', 'its warehouse (or STRATALOG_CATALOG_WAREHOUSE)'],
+  ])
 }
 
 /** Errors: `USAGE`. */

@@ -13,10 +13,7 @@ import { printWarning } from '../output/warning.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { type CatalogFlags, resolveCatalog } from './catalog-options.ts'
 
-interface ResyncFlags extends ClusterOptions, RegistryFlags, CatalogFlags {
-  readonly accept?: true
-  readonly yes?: true
-}
+type ResyncFlags = ClusterOptions<'accept' | 'yes'> & RegistryFlags & CatalogFlags
 
 export async function resync(topic: string, options: ResyncFlags): Promise<void> {
   const { accept = false, yes = false, output } = options

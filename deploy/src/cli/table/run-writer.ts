@@ -11,11 +11,9 @@ import { type CatalogFlags, resolveCatalog } from './catalog-options.ts'
 import { ADD_TABLE_HINT } from './next-steps.ts'
 import { WriterLog } from './writer-log.ts'
 
-interface RunOptions extends ClusterOptions, RegistryFlags, CatalogFlags {
-  readonly once?: true
+interface RunOptions extends ClusterOptions<'once' | 'quiet'>, RegistryFlags, CatalogFlags {
   readonly name?: string
   readonly parallel?: number
-  readonly quiet?: true
 }
 
 const NO_TABLES = {

@@ -11,20 +11,13 @@ import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 import { findTables } from '../table/topic-tables.ts'
 import { topicAsJson } from './topic-description.ts'
 
-interface DeleteOptions extends ClusterOptions {
-  readonly permanent?: true
-  readonly yes?: true
-}
-
-interface UndeleteOptions extends ClusterOptions {
+interface UndeleteOptions extends ClusterOptions<'dryRun'> {
   readonly id?: string
   readonly as?: string
-  readonly dryRun?: true
 }
 
-interface PurgeOptions extends ClusterOptions {
+interface PurgeOptions extends ClusterOptions<'yes'> {
   readonly id?: string
-  readonly yes?: true
 }
 
 const DELETED_TOPIC_COLUMNS: readonly Column<DeletedTopic>[] = [
@@ -41,7 +34,7 @@ export async function listDeletedTopics(options: ClusterOptions): Promise<void> 
   printListing(topics, DELETED_TOPIC_COLUMNS, options.output)
 }
 
-export async function deleteTopic(name: string, options: DeleteOptions): Promise<void> {
+export async function deleteTopic(name: string, options: ClusterOptions<'permanent' | 'yes'>): Promise<void> {
   const { permanent, yes, output } = options
   const warning = `This ${permanent ? 'permanently ' : ''}deletes all records of topic ${name}.`
   await confirm({ warning, name, declinedMessage: `topic ${name} was not deleted` }, yes === true)

@@ -34,10 +34,7 @@ import {
   withStatus,
 } from './topic-description.ts'
 
-interface FactorOptions extends ClusterOptions {
-  readonly dryRun?: true
-  readonly wait?: true
-}
+type FactorOptions = ClusterOptions<'dryRun' | 'wait'>
 
 class PendingElections implements PendingChange<TopicMetadata> {
   readonly #admin: AdminClient
@@ -74,29 +71,21 @@ interface SettingsChange {
 const ENABLE = 'remote.storage.enable'
 const DELETE_ON_DISABLE = 'remote.log.delete.on.disable'
 
-interface CreateOptions extends ClusterOptions {
+interface CreateOptions extends ClusterOptions<'ifNotExists' | 'dryRun'> {
   readonly partitions?: number
   readonly replicationFactor?: number
   readonly config?: Readonly<Record<string, string>>
-  readonly ifNotExists?: true
-  readonly dryRun?: true
 }
 
-interface AlterOptions extends ClusterOptions {
+interface AlterOptions extends ClusterOptions<'wait' | 'dryRun' | 'yes'> {
   readonly config?: Readonly<Record<string, string>>
   readonly unset?: readonly string[]
   readonly replicationFactor?: number
-  readonly wait?: true
-  readonly dryRun?: true
-  readonly yes?: true
 }
 
-interface DeleteRecordsOptions extends ClusterOptions {
+interface DeleteRecordsOptions extends ClusterOptions<'force' | 'yes' | 'dryRun'> {
   readonly partition: number
   readonly before: DeletionEnd
-  readonly force?: true
-  readonly yes?: true
-  readonly dryRun?: true
 }
 
 export async function createTopic(name: string, options: CreateOptions): Promise<void> {
@@ -140,9 +129,7 @@ export async function forkTopic(
   })
 }
 
-export async function listTopics(
-  options: ClusterOptions & { readonly internal?: true; readonly deleted?: true },
-): Promise<void> {
+export async function listTopics(options: ClusterOptions<'internal' | 'deleted'>): Promise<void> {
   if (options.deleted) return await listDeletedTopics(options)
   const includeInternal = options.internal === true
   const [topics, statuses] = await withClient(options, ({ admin }) =>

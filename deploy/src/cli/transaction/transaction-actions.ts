@@ -25,10 +25,7 @@ export async function listTransactions(options: ClusterOptions): Promise<void> {
   throwIfIncomplete(errors)
 }
 
-export async function abortTransaction(
-  transaction: TransactionId,
-  options: ClusterOptions & { readonly yes?: true },
-): Promise<void> {
+export async function abortTransaction(transaction: TransactionId, options: ClusterOptions<'yes'>): Promise<void> {
   const name = nameOf(transaction)
   const warning = `This discards the records of transaction ${name}.`
   await confirm({ warning, name, declinedMessage: `transaction ${name} was not aborted` }, options.yes === true)

@@ -135,11 +135,10 @@ class ImportWriter {
   }
 }
 
-interface ImportOptions extends RegistryCommandOptions {
+interface ImportOptions extends RegistryCommandOptions<'dryRun'> {
   readonly from: string
   readonly fromCa?: string
   readonly fromTokenFile?: string
-  readonly dryRun?: true
 }
 
 interface Source extends Importable {
