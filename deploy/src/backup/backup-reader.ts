@@ -22,8 +22,7 @@ import {
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches } from '@stratalog/proto/records'
 import { CommandError } from '../diagnostics/command-error.ts'
-import type { BackupStorage } from './backup-storage.ts'
-import { corruptBackupError } from './backup-storage.ts'
+import { type BackupStorage, corruptBackupError } from './backup-storage.ts'
 
 export interface BatchPiece {
   /** Whole batches and nothing else. */
@@ -56,7 +55,7 @@ export class BackupReader {
       return decodeBackupManifest(body.toString(), this.storage.urlOf(MANIFEST_FILE))
     } catch (error) {
       if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-      if (!isStratalogError(error, 'UNSUPPORTED_FORMAT')) throw toBackupError(error)
+      if (!isStratalogError(error, 'UNSUPPORTED_FORMAT')) throwBackupError(error)
       throw new CommandError(
         'UNSUPPORTED_BACKUP',
         error.message,
@@ -78,7 +77,7 @@ export class BackupReader {
     try {
       for await (const bytes of await this.#openRecordFile(file)) yield { bytes, batches: [...iterateBatches(bytes)] }
     } catch (error) {
-      throw toBackupError(error)
+      throwBackupError(error)
     }
   }
 
@@ -89,7 +88,7 @@ export class BackupReader {
       const hash = createHash('sha256')
       for (let start = 0; start < bytes; start += TEXT_RANGE_BYTES) {
         const range = { start, length: Math.min(TEXT_RANGE_BYTES, bytes - start) }
-        const body = await this.#readRange(path, range)
+        const body = await this.storage.get(path, { range }).catch(throwBackupError)
         hash.update(body)
         ranges.push({ path, range, sha256: sha256Of(body) })
       }
@@ -103,7 +102,7 @@ export class BackupReader {
     const decoder = new StringDecoder()
     let partialLine = ''
     for (const { path, range, sha256 } of await this.verifyText(text)) {
-      const body = await this.#readRange(path, range)
+      const body = await this.storage.get(path, { range }).catch(throwBackupError)
       if (sha256Of(body) !== sha256) throw this.#changedError(path)
       // `readline` is not used, because it also splits at the Unicode line separators that JSON leaves unescaped.
       const lines = (partialLine + decoder.write(body)).split('\n')
@@ -142,21 +141,13 @@ export class BackupReader {
     return lookUp()
   }
 
-  async #readRange(path: string, range: ByteRange): Promise<Buffer> {
-    try {
-      return await this.storage.get(path, { range })
-    } catch (error) {
-      throw toBackupError(error)
-    }
-  }
-
   #changedError(path: string): CommandError {
     return corruptBackupError(`${this.storage.urlOf(path)} has changed since it was written: its SHA-256 differs`)
   }
 }
 
-/** Converts the error of a missing or corrupt object to BACKUP_DAMAGED, and returns any other error unchanged. */
-export function toBackupError(error: unknown): unknown {
-  if (!isLostObject(error)) return error
-  return corruptBackupError(error.code === 'OBJECT_NOT_FOUND' ? `${error.metadata['url']} is missing` : error.message)
+/** Throws BACKUP_DAMAGED for the error of a missing or corrupt object, and any other error unchanged. */
+export function throwBackupError(error: unknown): never {
+  if (!isLostObject(error)) throw error
+  throw corruptBackupError(error.code === 'OBJECT_NOT_FOUND' ? `${error.metadata['url']} is missing` : error.message)
 }

@@ -122,17 +122,15 @@ export class BucketLease {
     const key = `${this.#keyPrefix}${String(this.#sequence++).padStart(8, '0')}.json`
     this.#writtenKeys.add(key)
     await this.#store.put(key, Buffer.from(`${JSON.stringify(this.#processes.self)}\n`))
-    const own: ListedObject[] = []
-    const others: ListedObject[] = []
-    for await (const object of listObjects(this.#store, LEASES_PREFIX)) {
-      if (object.key.startsWith(this.#keyPrefix)) own.push(object)
-      else others.push(object)
-    }
+    const objects = await Array.fromAsync(listObjects(this.#store, LEASES_PREFIX))
+    const { own = [], others = [] } = Object.groupBy(objects, (each) =>
+      each.key.startsWith(this.#keyPrefix) ? 'own' : 'others',
+    )
     const written = own.find((object) => object.key === key)
     if (written !== undefined) return { written, own, others }
     const message = `${this.#store.url} cannot be locked, because a listing lacks ${key}, which was just written`
     const hint = 'Check that no other run writes this backup, and test the store with `stratalog bucket check`.'
-    throw new StratalogError('OUTPUT_FAILED', message, { hint, metadata: { path: this.#store.url } })
+    throw this.#error('OUTPUT_FAILED', message, hint)
   }
 
   /** @returns null if the object is invalid, or if its owner has just replaced or released it. */
@@ -147,19 +145,17 @@ export class BucketLease {
   }
 
   #inUseError(owner: Owner | null, remainingMs: number): StratalogError {
-    const { url } = this.#store
     const writer = owner === null ? 'another run' : `process ${owner.pid} on ${owner.host}`
     const hint = `Wait for that run to end. If it was killed, its lease expires in ${Math.ceil(remainingMs / 1000)} s.`
-    return new StratalogError('OUTPUT_IN_USE', `${url} is being written by ${writer}`, {
-      hint,
-      metadata: { path: url },
-    })
+    return this.#error('OUTPUT_IN_USE', `${this.#store.url} is being written by ${writer}`, hint)
   }
 
   #takenOverError(): StratalogError {
-    const { url } = this.#store
     const hint = 'Run the command again when the other run has ended.'
-    const message = `another run has taken over the lease on ${url}`
-    return new StratalogError('OUTPUT_IN_USE', message, { hint, metadata: { path: url } })
+    return this.#error('OUTPUT_IN_USE', `another run has taken over the lease on ${this.#store.url}`, hint)
+  }
+
+  #error(code: 'OUTPUT_IN_USE' | 'OUTPUT_FAILED', message: string, hint: string): StratalogError {
+    return new StratalogError(code, message, { hint, metadata: { path: this.#store.url } })
   }
 }

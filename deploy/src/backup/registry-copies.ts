@@ -1,10 +1,9 @@
 /** Reads a whole schema registry: from a cluster, or from the files of a backup or of tiered history. */
 import { readSchemaEntries, type SchemasFile } from '@stratalog/bucket'
-import type { Client } from '@stratalog/client'
-import { sendRequest } from '@stratalog/client'
+import { type Client, sendRequest } from '@stratalog/client'
 import { SchemasService } from '@stratalog/proto'
 import { checkedEntry, type RegistryCopy, RegistryState } from '@stratalog/registry/state'
-import { type BackupReader, toBackupError } from './backup-reader.ts'
+import { type BackupReader, throwBackupError } from './backup-reader.ts'
 
 /**
  * Fetches the cluster's changes since the copy's last catch-up.
@@ -21,9 +20,5 @@ export function catchUpWithCluster(client: Client, copy: RegistryCopy, signal: A
 
 /** Errors: BACKUP_DAMAGED; the storage's. */
 export async function readSavedRegistry({ storage }: BackupReader, file: SchemasFile): Promise<RegistryState> {
-  try {
-    return RegistryState.of(await readSchemaEntries(storage, file, checkedEntry))
-  } catch (error) {
-    throw toBackupError(error)
-  }
+  return RegistryState.of(await readSchemaEntries(storage, file, checkedEntry).catch(throwBackupError))
 }

@@ -23,8 +23,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
-import type { RateLimiter } from '@stratalog/consumer/output'
-import { wholeSplit } from '@stratalog/consumer/output'
+import { type RateLimiter, wholeSplit } from '@stratalog/consumer/output'
 import { DEAD_SUFFIX, ProduceService } from '@stratalog/proto'
 import {
   ATTRIBUTES_POSITION,

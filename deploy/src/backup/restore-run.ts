@@ -42,12 +42,6 @@ export interface RestoredAccess {
   readonly quotaCount: number
 }
 
-export interface RestoreFailure {
-  readonly code: string
-  readonly message: string
-  readonly hint: string | null
-}
-
 export interface RestoreRun {
   readonly client: Client
   readonly reader: BackupReader
@@ -60,7 +54,7 @@ export interface RestoreRun {
   /** Topics whose files are corrupt. Neither their groups nor their delayed jobs are restored. */
   readonly skipped: Set<string>
   /** State that could not be restored. The restore continues with the rest. */
-  readonly failures: RestoreFailure[]
+  readonly failures: Pick<StratalogError | CommandError, 'code' | 'message' | 'hint'>[]
   /** The entries that the cluster's registry lacks, in the order in which to import them. */
   schemaEntries: readonly RegistryEntry[]
   access: RestoredAccess | null
@@ -102,5 +96,5 @@ export function skipTopic(run: RestoreRun, name: string, error: CommandError): v
 }
 
 function addFailure(run: RestoreRun, subject: string, { code, message, hint }: StratalogError | CommandError): void {
-  run.failures.push({ code, message: `${subject} could not be restored: ${message}`, hint: hint ?? null })
+  run.failures.push({ code, message: `${subject} could not be restored: ${message}`, hint })
 }

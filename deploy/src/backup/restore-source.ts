@@ -12,14 +12,14 @@ export interface SourceSelection extends HistorySelection {
 
 /** Errors: FILE_NOT_FOUND unless the location has a backup or tiered history; USAGE; those of reading either. */
 export async function openRestoreSource(storage: BackupStorage, selection: SourceSelection): Promise<RestoreSource> {
-  const { clusterId, topics, excluded, withDeleted } = selection
+  const { clusterId, withDeleted } = selection
   const reader = new BackupReader(storage)
   const manifest = await reader.findManifest()
   if (manifest !== null) {
     if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader, isTiered: false }
     throw usageError(`${storage.url} is a backup of the cluster ${manifest.clusterId}`, 'omit --cluster-id')
   }
-  const tiered = await openTieredSource(storage, { clusterId, topics, excluded })
+  const tiered = await openTieredSource(storage, selection)
   if (tiered === null) {
     const message = `${storage.urlOf(MANIFEST_FILE)} does not exist, and there is no tiered history either`
     throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL')

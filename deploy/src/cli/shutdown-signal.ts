@@ -11,6 +11,7 @@
  */
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'
+import { interruptedError } from '../diagnostics/command-error.ts'
 
 export type StopSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
 
@@ -43,6 +44,11 @@ export class ShutdownSignal implements Disposable {
 
   get signal(): AbortSignal {
     return this.#abort.signal
+  }
+
+  /** Returns `INTERRUPTED` in place of an error that a signal has caused, and otherwise the error itself. */
+  explain(error: unknown, message: string, hint: string): unknown {
+    return this.signal.aborted ? interruptedError(message, hint) : error
   }
 
   /** Restores the default action of the signals. */

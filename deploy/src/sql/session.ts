@@ -6,7 +6,7 @@
  */
 import type { DuckDBResult } from '@duckdb/node-api'
 import { isTopicId } from '@stratalog/bucket'
-import { formatCount, isStratalogError, messageOf, nearestName, StratalogError } from '@stratalog/proto'
+import { fallbackOn, formatCount, isStratalogError, messageOf, nearestName, StratalogError } from '@stratalog/proto'
 import { type Engine, queryFailed, quoteName, quoteText, STREAM_FAILED } from './engine.ts'
 import { hasIndirectReferences, Pruning } from './query/pruning.ts'
 import { findReferences, type TableReference, usedColumnsOf } from './query/references.ts'
@@ -181,11 +181,8 @@ class Session {
   ): Promise<boolean> {
     const limit = await pruning.plainLimit()
     for (const [topic, references] of topics) {
-      const selection = await pruning.selectionOf(references).catch((error: unknown) => {
-        // The statement itself reports the error, if it evaluates that constant at all.
-        if (isStratalogError(error, 'QUERY_FAILED')) return null
-        throw error
-      })
+      // The statement itself reports the error, if it evaluates that constant at all.
+      const selection = await pruning.selectionOf(references).catch(fallbackOn('QUERY_FAILED', null))
       if (selection === null) return false
       const isDescribed = references.some((reference) => reference.isDescribed)
       let rowBudget = limit === null ? Number.POSITIVE_INFINITY : Math.max(ROW_BUDGET.min, limit)

@@ -66,16 +66,12 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   const { signal } = options
   let savedCredentials: BackupCredential[] = []
   await restoreItem(run, 'the users', async () => {
-    const lines: string[] = []
-    for await (const line of reader.readLines(users)) lines.push(line)
+    const lines = await Array.fromAsync(reader.readLines(users))
     savedCredentials = JSON.parse(lines.join('')) as BackupCredential[]
   })
   const { security } = client.admin
   const existingUsers = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
-  const credentials = new Map<string, BackupCredential[]>()
-  for (const credential of savedCredentials) {
-    credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
-  }
+  const credentials = Map.groupBy(savedCredentials, ({ user }) => user)
   for (const [user, userCredentials] of credentials) {
     if (existingUsers.has(user)) continue
     await sendChange(client, AdminService.setPassword, { user, verifiers: userCredentials.map(verifierOf) }, { signal })

@@ -10,7 +10,7 @@
 import { type Client, delay, isStratalogError, sendChangeOnce, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import { BackupService, fallbackOn, mapConcurrently, ProduceService, type StratalogError } from '@stratalog/proto'
-import { CommandError } from '../../diagnostics/command-error.ts'
+import { CommandError, fallbackOnClusterError } from '../../diagnostics/command-error.ts'
 import { isCorruptBackupError } from '../backup-storage.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
@@ -196,9 +196,7 @@ async function withHolds(
       addresses.map((broker) =>
         client
           .call(ProduceService.holdStandbys, { topics: [...topics], release }, { broker, timeoutMs: TIMEOUT_MS })
-          .catch((error: unknown) => {
-            if (!isStratalogError(error)) throw error
-          }),
+          .catch(fallbackOnClusterError(null)),
       ),
     )
   let sending = send(false)

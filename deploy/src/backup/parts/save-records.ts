@@ -211,10 +211,7 @@ async function copyPartition(
       pass.recordOmission('OVERTAKEN', topicId, message, 'raise min.compaction.lag.ms of the topic')
     }
   } catch (error) {
-    const cause = nonFatalError(error)
-    if (isTopicDeleted(cause)) topic.missingSince ??= new Date().toISOString()
-    else pass.recordFailure(cause, topicId)
-    return
+    return recordTopicError(pass, topic, nonFatalError(error))
   }
   if (deletesDoneJobs && hasLostUnfinishedJobs(pass, task)) {
     pass.needsAnotherPass = true
@@ -237,6 +234,12 @@ function hasLostUnfinishedJobs(
     .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
     .map(firstUnfinishedOffset)
   return firstOpenOffsets.length === 0 || firstOpenOffsets.some((offset) => offset < partition.logStartOffset)
+}
+
+/** Marks the topic as missing if the cluster has deleted it, and records any other error as a failure. */
+function recordTopicError(pass: BackupPass, topic: BackupTopic, error: StratalogError): void {
+  if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
+  else pass.recordFailure(error, topic.topicId)
 }
 
 /** A listing omits what the user may not see. So this asks for a name that only a permission for all names covers. */
@@ -277,12 +280,9 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass): Promise<void
         )
     } catch (error) {
       const cause = nonFatalError(error)
-      if (isTopicDeleted(cause)) topic.missingSince = new Date().toISOString()
-      else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.recordFailure(cause, topicId)
-      else {
-        const message = `${name} was not updated, because the user may no longer see it`
-        pass.recordOmission('NOT_AUTHORIZED', topicId, message, 'grant Read and DescribeConfigs on the topic')
-      }
+      if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return recordTopicError(pass, topic, cause)
+      const message = `${name} was not updated, because the user may no longer see it`
+      pass.recordOmission('NOT_AUTHORIZED', topicId, message, 'grant Read and DescribeConfigs on the topic')
     }
   })
 }
@@ -343,8 +343,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     const { logStartOffset, visibleEnd, highWatermark } = ends[index]!
     const error = errors[index] ?? null
     if (error !== null) {
-      if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
-      else pass.recordFailure(error, topic.topicId)
+      recordTopicError(pass, topic, error)
       return []
     }
     if (isBlockedByTransaction(ends[index]!, index)) {

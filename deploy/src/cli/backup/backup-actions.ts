@@ -7,25 +7,21 @@ import { countState, countsText } from '../../backup/backup-summary.ts'
 import { BackupWriter } from '../../backup/backup-writer.ts'
 import { assertComplete } from '../../backup/omissions.ts'
 import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
-import { type CommandError, interruptedError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument } from '../output/printer.ts'
+import { type OutputFormat, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import type { CopyOptions } from './copy-options.ts'
 
-export interface BackupCommandOptions extends CopyOptions {
+export interface BackupCommandOptions extends CopyOptions<'prune' | 'skipCorrupt'> {
   /** Whether to back up users, ACLs and quotas. False with `--no-access`. */
   readonly access: boolean
   /** Whether to back up broker settings. False with `--no-settings`. */
   readonly settings: boolean
   /** How long to wait for open transactions, in ms. */
   readonly transactionWait: number
-  readonly prune?: true
-  readonly skipCorrupt?: true
 }
 
 /** After Ctrl-C, the records that were read and the manifest may still be stored for this long. */
@@ -39,9 +35,9 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
   await using storage = BackupStorage.open(pathOrUrl)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal, SHUTDOWN_GRACE_MS)
-  const progressLine = new ProgressLine(options.output)
+  using progressLine = new ProgressLine(options.output, options.quiet)
   const startedMs = performance.now()
-  let lastProgress: BackupProgress | null = null
+  let savedCount = 0
   try {
     await using writer = new BackupWriter(storage)
     const report = await withClient(options, (client) =>
@@ -58,15 +54,12 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
         signal: shutdown.signal,
         acceptsLosses: options.allowIncomplete === true,
         onLostFile: (problem) => {
-          const hint = 'check the disk or bucket of the backup'
-          printWarning(
-            { code: 'FILE_LOST', message: `${problem}, so its partition is copied again`, hint },
-            options.output,
-          )
+          const message = `${problem}, so its partition is copied again`
+          printWarning({ code: 'FILE_LOST', message, hint: 'check the disk or bucket of the backup' }, options.output)
         },
         onProgress: (progress) => {
-          lastProgress = progress
-          if (options.quiet !== true) progressLine.show(progressText(progress, performance.now() - startedMs), progress)
+          savedCount = progress.recordCount
+          progressLine.show(progressText(progress, performance.now() - startedMs), progress)
         },
       }),
     )
@@ -76,8 +69,7 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
     const unaccepted = report.omissions.filter(({ loss }) => loss !== 'accepted')
     if (!options.allowIncomplete) assertComplete('the backup', unaccepted)
   } catch (error) {
-    progressLine.stop()
-    throw shutdown.signal.aborted ? interruptedBackupError(lastProgress) : error
+    throw shutdown.explain(error, `stopped after ${pluralize(savedCount, 'record')}`, 'run the same command to resume')
   }
 }
 
@@ -119,9 +111,4 @@ function printReport(report: BackupReport, url: string, elapsedMs: number, outpu
     return `${added}\n${url} has ${parts.join(', ')} and ${users}: ${formatBytes(total.bytes)}, as of ${asOf}\n`
   }
   printDocument(data, render, output)
-}
-
-function interruptedBackupError(progress: BackupProgress | null): CommandError {
-  const { recordCount = 0 } = progress ?? {}
-  return interruptedError(`stopped after ${pluralize(recordCount, 'record')}`, 'run the same command to resume')
 }

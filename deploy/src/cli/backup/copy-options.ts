@@ -1,7 +1,7 @@
 /** The options that `backup`, `restore` and `import` have in common. */
 import type { ClusterOptions } from '../cluster/connect.ts'
 
-export interface CopyOptions extends ClusterOptions<'allowIncomplete' | 'quiet'> {
+export type CopyOptions<Switch extends string> = ClusterOptions<'allowIncomplete' | 'quiet' | Switch> & {
   readonly topic?: readonly string[]
   /** Whether to copy the schema registry. False with `--no-schemas`. */
   readonly schemas: boolean
@@ -11,8 +11,7 @@ export interface CopyOptions extends ClusterOptions<'allowIncomplete' | 'quiet'>
 }
 
 /** The options of the commands that copy into a cluster. */
-export interface CopyInOptions extends CopyOptions {
+export type CopyInOptions<Switch extends string> = CopyOptions<'dryRun' | Switch> & {
   readonly exclude?: readonly string[]
   readonly replicationFactor?: number
-  readonly dryRun?: true
 }

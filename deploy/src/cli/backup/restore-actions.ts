@@ -11,7 +11,7 @@ import type { RestoredAccess } from '../../backup/restore-run.ts'
 import { openRestoreSource } from '../../backup/restore-source.ts'
 import { planSchemas, subjectsOfTopics } from '../../backup/schema-plan.ts'
 import type { RestoreSource } from '../../backup/tiered-source.ts'
-import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -21,15 +21,13 @@ import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import type { CopyInOptions } from './copy-options.ts'
 
-export interface RestoreCommandOptions extends CopyInOptions {
+export interface RestoreCommandOptions extends CopyInOptions<'withDeleted' | 'allSchemas'> {
   readonly rename?: Readonly<Record<string, string>>
-  readonly withDeleted?: true
   /** False with `--no-access`. The next three fields have similar options. */
   readonly access: boolean
   readonly settings: boolean
   readonly groups: boolean
   readonly remoteStorage: boolean
-  readonly allSchemas?: true
   readonly clusterId?: string
 }
 
@@ -61,7 +59,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
     return assertComplete('the restore', unaccepted)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
-  const progressLine = new ProgressLine(options.output)
+  using progressLine = new ProgressLine(options.output, options.quiet)
   try {
     await withClient(options, async (client) => {
       const startedMs = performance.now()
@@ -79,7 +77,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
           writtenCount = recordCount
           const rate = formatRate(recordCount, bytes, performance.now() - startedMs)
           const line = `restored ${formatBytes(bytes)} of ${formatBytes(totalBytes)}, ${rate}`
-          if (options.quiet !== true) progressLine.show(line, { recordCount, bytes, ofBytes: totalBytes })
+          progressLine.show(line, { recordCount, bytes, ofBytes: totalBytes })
         },
       })
       progressLine.stop()
@@ -92,16 +90,12 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
       }
       if (options.quiet !== true && !isDryRun) printResult(plan, outcome, manifest, options)
       if (failures.length === 0) return assertComplete('the restore', unaccepted)
-      const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
       const message = summarizeProblems(failures.map((failure) => failure.message))
       const code = failures.some((failure) => failure.code === 'BACKUP_DAMAGED') ? 'BACKUP_DAMAGED' : 'INCOMPLETE'
-      throw new CommandError(code, message, hint)
+      throw new CommandError(code, message, failures[0]!.hint)
     })
   } catch (error) {
-    progressLine.stop()
-    throw shutdown.signal.aborted
-      ? interruptedError('stopped before the restore was complete', 'run the same command to resume')
-      : error
+    throw shutdown.explain(error, 'stopped before the restore was complete', 'run the same command to resume')
   }
 }
 
@@ -160,17 +154,15 @@ function countsOf({ topics, settings, schemas }: RestorePlan): StateCounts {
 function planAsJson(plan: RestorePlan): Record<string, unknown> {
   const { topics, groups } = plan
   return {
-    topics: topics.map(({ name, saved, tableLocation, partitions, recordCount, bytes }) => {
-      return {
-        topic: name,
-        savedTopic: saved.name,
-        topicId: saved.topicId,
-        partitionCount: partitions.length,
-        recordCount,
-        bytes,
-        ...(tableLocation !== null && { tableLocation }),
-      }
-    }),
+    topics: topics.map(({ name, saved, tableLocation, partitions, recordCount, bytes }) => ({
+      topic: name,
+      savedTopic: saved.name,
+      topicId: saved.topicId,
+      partitionCount: partitions.length,
+      recordCount,
+      bytes,
+      ...(tableLocation !== null && { tableLocation }),
+    })),
     groups: groups.map(({ groupId }) => groupId),
     ...countsOf(plan),
     isComplete: plan.omissions.length === 0,

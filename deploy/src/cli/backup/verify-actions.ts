@@ -11,27 +11,22 @@ import {
   type VerifiedPartition,
   verifyDataDirectory,
 } from '../../backup/verify-data-directory.ts'
-import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument } from '../output/printer.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { type LocalOptions, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 
-export interface VerifyCommandOptions {
-  readonly output: OutputFormat
-  readonly allowIncomplete?: true
-  readonly quiet?: true
-}
+export type VerifyCommandOptions = LocalOptions<'allowIncomplete' | 'quiet'>
 
 /** Errors: BACKUP_DAMAGED, INCOMPLETE (exit status 6). */
 export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
-  const progressLine = new ProgressLine(options.output)
+  using progressLine = new ProgressLine(options.output, options.quiet)
   try {
     const { location } = storage
     const isDataDirectoryCopy = location.kind === 'directory' && isDataDirectory(location.path)
@@ -45,10 +40,7 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
       : 'use another copy, or move the corrupt files away and run `stratalog backup` again'
     throw new CommandError('BACKUP_DAMAGED', message, hint)
   } catch (error) {
-    progressLine.stop()
-    throw shutdown.signal.aborted
-      ? interruptedError('stopped before all files were checked', 'run the command again')
-      : error
+    throw shutdown.explain(error, 'stopped before all files were checked', 'run the command again')
   }
 }
 
@@ -56,11 +48,10 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
 async function verifyBackupFiles(
   reader: BackupReader,
   progressLine: ProgressLine,
-  { output, quiet, allowIncomplete }: VerifyCommandOptions,
+  { output, allowIncomplete }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
   const verdict = await verifyBackupContents(reader, (bytes, ofBytes) => {
-    if (quiet !== true)
-      progressLine.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
+    progressLine.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
   })
   progressLine.stop()
   for (const warning of verdict.warnings) printWarning(warning, output)
@@ -74,11 +65,11 @@ async function verifyDataDirectoryCopy(
   directory: string,
   signal: AbortSignal,
   progressLine: ProgressLine,
-  { output, quiet }: VerifyCommandOptions,
+  { output }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
-  const verdict = await verifyDataDirectory(directory, signal, ({ path }) => {
-    if (quiet !== true) progressLine.show(`checked ${path}`, { path })
-  })
+  const verdict = await verifyDataDirectory(directory, signal, ({ path }) =>
+    progressLine.show(`checked ${path}`, { path }),
+  )
   progressLine.stop()
   printDocument(verdict, () => dataDirectoryText(verdict), output)
   return verdict.problems

@@ -24,7 +24,8 @@ import { CommandError } from '../../diagnostics/command-error.ts'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
 import { ProbeChannel } from '../cluster/probe-channel.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
-import { describeFailure, type OutputFormat } from '../output/failure.ts'
+import { describeFailure } from '../output/failure.ts'
+import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type ConfigOptions, configInputs, oneBrokerInputs } from './config-inputs.ts'
@@ -37,12 +38,9 @@ import { syncFileSystem } from './sync-file-system.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
-export interface BrokerOptions extends ConfigOptions {
-  readonly printConfig?: true
-  readonly checkConfig?: true
+export interface BrokerOptions extends ConfigOptions, LocalOptions<'printConfig' | 'checkConfig'> {
   /** Set by a host's supervisor. */
   readonly process?: 'first' | 'further'
-  readonly output: OutputFormat
 }
 
 /** The built web console. The path is the same in a checkout and in the published package. */

@@ -16,11 +16,9 @@ import type { Command } from 'commander'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
-import type { OutputFormat } from '../output/failure.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
-import { withJsonError } from './error-json.ts'
 
 /** The key below which the test objects are written. */
 const CHECK_DIRECTORY = 'checks'
@@ -99,6 +97,11 @@ export async function syncBucket(
   printListing(synced, SYNC_COLUMNS, options.output)
 }
 
+/** Prepares a result that carries an error for JSON output. */
+function withJsonError({ error, ...fields }: { readonly error: StratalogError | null }): object {
+  return { ...fields, error: error && { code: error.code, message: error.message, hint: error.hint } }
+}
+
 function stateOf({ problems, isUploadEnabled }: TieredPartition): string {
   if (problems.length > 0) return 'problem'
   return isUploadEnabled ? 'ok' : 'uploads disabled'
@@ -145,13 +148,9 @@ export async function checkBucket(url: string | undefined, options: ClusterOptio
   if (unused !== undefined) {
     throw usageError(`${unused.long} has no effect with a URL`, "omit the URL to test the cluster's bucket")
   }
-  await checkFromThisMachine(url, options.output)
-}
-
-async function checkFromThisMachine(url: string, output: OutputFormat): Promise<void> {
   const store = openStore(parseBucketUrl(url), { retryTimeoutMs: 0 })
   const results = await checkStore(store, CHECK_DIRECTORY).finally(() => store.close())
-  printListing(results, STORE_COLUMNS, output, withJsonError)
+  printListing(results, STORE_COLUMNS, options.output, withJsonError)
   const failed = results.find(({ error }) => error !== null)
   if (failed !== undefined) throw failed.error
 }

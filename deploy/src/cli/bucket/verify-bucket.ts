@@ -20,14 +20,13 @@ import { formatCount, mapConcurrently, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { checkedEntry } from '@stratalog/registry/state'
 import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
-import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument, printList } from '../output/printer.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { type LocalOptions, printDocument, printList } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { auditPartition, type HistoryProblem } from './verify-partition.ts'
+import { auditPartition, type HistoryProblem, nullIfLost } from './verify-partition.ts'
 
 export interface VerifiedPartition {
   readonly clusterId: string
@@ -65,11 +64,7 @@ interface VerifiedSchemas {
   readonly isOutdated: boolean
 }
 
-export interface VerifyBucketOptions {
-  readonly topic?: string
-  readonly deep?: true
-  readonly output: OutputFormat
-}
+export type VerifyBucketOptions = LocalOptions<'deep'> & { readonly topic?: string }
 
 interface BucketReport {
   readonly url: string
@@ -139,9 +134,7 @@ async function createReport(url: string, { topic, deep, output }: VerifyBucketOp
       partitions.every(({ problems }) => problems.length === 0) && schemas.every(({ problem }) => problem === null)
     return { url: store.url, isDeep, isIntact, partitions, schemas }
   } catch (error) {
-    throw shutdown.signal.aborted
-      ? interruptedError('stopped before all objects were checked', 'run the command again')
-      : error
+    throw shutdown.explain(error, 'stopped before all objects were checked', 'run the command again')
   } finally {
     progressLine.stop()
     await store.close()
@@ -243,14 +236,9 @@ async function selectTopics(
     if (topic.directoryName === nameOrId || topic.topicId === nameOrId) return [topic]
     const [partition] = await listPartitions(store, topic, { signal })
     if (partition === undefined) return []
-    try {
-      const directory = new SubdirectoryStore(store, partitionDirectory(topic, partition))
-      const manifest = await readCurrentManifest(directory, { signal })
-      return manifest?.topic === nameOrId ? [topic] : []
-    } catch (error) {
-      if (!isLostObject(error)) throw error
-      return []
-    }
+    const directory = new SubdirectoryStore(store, partitionDirectory(topic, partition))
+    const manifest = await readCurrentManifest(directory, { signal }).catch(nullIfLost)
+    return manifest?.topic === nameOrId ? [topic] : []
   })
   if (selected.length > 0) return selected
   const hint = 'a tiered topic appears after its first upload; omit --topic to see all topics'

@@ -39,7 +39,7 @@ export interface HistoryProblem {
 
 export interface PartitionAudit {
   /** Null if the partition has no readable manifest. */
-  readonly manifest: Pick<Manifest, 'stamp' | 'topic' | 'startOffset' | 'endOffset' | 'objectCount' | 'bytes'> | null
+  readonly manifest: Manifest | null
   readonly problems: readonly HistoryProblem[]
 }
 
@@ -76,9 +76,7 @@ export async function auditPartition(
     return { manifest: null, problems: [{ key, startOffset: null, endOffset: null, reason: reasonOf(error) }] }
   }
   if (manifest === null) return { manifest: null, problems: await findMissingManifest(store, signal) }
-  const problems = await new HistoryAudit(bucket, store, manifest, options).run()
-  const { stamp, topic, startOffset, endOffset, objectCount, bytes } = manifest
-  return { manifest: { stamp, topic, startOffset, endOffset, objectCount, bytes }, problems }
+  return { manifest, problems: await new HistoryAudit(bucket, store, manifest, options).run() }
 }
 
 async function findMissingManifest(store: ObjectStore, signal: AbortSignal): Promise<HistoryProblem[]> {
@@ -90,6 +88,12 @@ async function findMissingManifest(store: ObjectStore, signal: AbortSignal): Pro
   }
   const reason = 'the partition has objects, but no manifest'
   return hasObjects ? [{ key: 'manifests/', startOffset: null, endOffset: null, reason }] : []
+}
+
+/** A rejection handler that gives null for a missing or corrupt object, and rethrows other errors. */
+export function nullIfLost(error: unknown): null {
+  if (!isLostObject(error)) throw error
+  return null
 }
 
 function reasonOf({ metadata }: StratalogError): string {
@@ -146,11 +150,8 @@ class HistoryAudit {
     const options = { signal: this.#options.signal }
     const sizes = new Map<string, number>()
     if (origin !== undefined) {
-      for await (const { key, bytes } of listObjects(
-        new SubdirectoryStore(this.#bucket, origin.directory),
-        '',
-        options,
-      )) {
+      const source = new SubdirectoryStore(this.#bucket, origin.directory)
+      for await (const { key, bytes } of listObjects(source, '', options)) {
         if ((parseKey(key)?.stamp ?? '') <= origin.stamp) sizes.set(key, bytes)
       }
     }
@@ -229,17 +230,13 @@ class HistoryAudit {
     if (this.#problems.length === 0) return []
     const options = { signal: this.#options.signal }
     const { loadPage } = directAccess(this.#store, options)
-    const unlessLost = (error: unknown): null => {
-      if (!isLostObject(error)) throw error
-      return null
-    }
-    const latest = await readCurrentManifest(this.#store, options).catch(unlessLost)
+    const latest = await readCurrentManifest(this.#store, options).catch(nullIfLost)
     if (latest === null || latest.stamp === this.#manifest.stamp) return this.#problems
     const problems: HistoryProblem[] = []
     for (const problem of this.#problems) {
       const { key } = problem
       const isNeeded =
-        key === rootKey || (await referencesKey(latest, loadPage, key, parseKey(key)!.startOffset!).catch(unlessLost))
+        key === rootKey || (await referencesKey(latest, loadPage, key, parseKey(key)!.startOffset!).catch(nullIfLost))
       if (isNeeded !== false) problems.push(problem)
     }
     return problems

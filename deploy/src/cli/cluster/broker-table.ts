@@ -6,44 +6,31 @@ import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 
 const UNKNOWN = '-'
 
-/** Wraps a cell formatter so that the cell shows `-` for an unreachable broker, whose pid is reported as 0. */
-function ifUp(cell: (broker: BrokerDescription) => string | number): Column<BrokerDescription>['cell'] {
-  return (broker) => (broker.pid === 0 ? UNKNOWN : cell(broker))
+/** Makes a column show `-` for an unreachable broker, whose pid is reported as 0. */
+function ifUp(column: Column<BrokerDescription>): Column<BrokerDescription> {
+  return { ...column, cell: (broker) => (broker.pid === 0 ? UNKNOWN : column.cell(broker)) }
 }
+
+/** The free and the total space of a broker's disk, if it has reported them. */
+export const FREE_COLUMN = rightColumn<{ diskFreeBytes: number; diskBytes: number }>(
+  'FREE',
+  ({ diskFreeBytes, diskBytes }) =>
+    diskBytes === 0 ? UNKNOWN : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
+)
 
 const BROKER_COLUMNS: readonly Column<BrokerDescription>[] = [
   rightColumn('BROKER', ({ brokerId }) => brokerId),
   leftColumn('ADDRESS', ({ address }) => (address === null ? 'unknown' : formatAddress(address))),
   leftColumn('RACK', ({ rack }) => rack || UNKNOWN),
-  rightColumn(
-    'PID',
-    ifUp(({ pid }) => pid),
-  ),
+  ifUp(rightColumn('PID', ({ pid }) => pid)),
   leftColumn('STATE', stateOf),
-  rightColumn(
-    'LEADS',
-    ifUp(({ leaderCount }) => leaderCount),
-  ),
-  rightColumn(
-    'REPLICAS',
-    ifUp(({ replicaCount }) => replicaCount),
-  ),
-  rightColumn(
-    'SIZE',
-    ifUp(({ logBytes }) => formatBytes(logBytes)),
-  ),
-  rightColumn('FREE', ({ diskFreeBytes, diskBytes }) =>
-    diskBytes === 0 ? UNKNOWN : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
-  ),
-  leftColumn(
-    'VERSION',
-    ifUp(({ version }) => version),
-  ),
+  ifUp(rightColumn('LEADS', ({ leaderCount }) => leaderCount)),
+  ifUp(rightColumn('REPLICAS', ({ replicaCount }) => replicaCount)),
+  ifUp(rightColumn('SIZE', ({ logBytes }) => formatBytes(logBytes))),
+  FREE_COLUMN,
+  ifUp(leftColumn('VERSION', ({ version }) => version)),
   rightColumn('MAX LEVEL', ({ featureLevelMax }) => featureLevelMax || UNKNOWN),
-  leftColumn(
-    'STARTED',
-    ifUp(({ startedAtMs }) => new Date(startedAtMs).toISOString()),
-  ),
+  ifUp(leftColumn('STARTED', ({ startedAtMs }) => new Date(startedAtMs).toISOString())),
 ]
 
 const SITE_COLUMN: Column<BrokerDescription> = leftColumn('SITE', ({ site = UNKNOWN, standby }) =>

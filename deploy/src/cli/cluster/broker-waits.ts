@@ -14,7 +14,10 @@ export function pendingDecommission(admin: AdminClient, brokerId: number): Pendi
     explain: async () => {
       const { brokers } = await admin.describeCluster()
       const broker = brokers.find((each) => each.brokerId === brokerId)
-      if (broker !== undefined && !broker.decommissioning) return decommissionCancelled(brokerId)
+      if (broker !== undefined && !broker.decommissioning) {
+        const reason = `broker ${brokerId} stays: its decommission was cancelled`
+        return { reason, hint: 'run the command again to decommission it' }
+      }
       // Standby replicas are replaced without a move, so the lack of one is no obstacle.
       const staying = brokers.filter((each) => each.standby && !each.decommissioning)
       const isReplaceableStandby = broker?.standby === true && staying.every(({ state }) => state === 'running')
@@ -109,13 +112,6 @@ function decommissionObstacle(
   return {
     reason: `${pluralize(remainingPartitions.length, 'partition')} to be moved off broker ${brokerId}: ${formatNameList(remainingPartitions.map(nameOf))}`,
     hint: null,
-  }
-}
-
-function decommissionCancelled(brokerId: number): Obstacle {
-  return {
-    reason: `broker ${brokerId} stays: its decommission was cancelled`,
-    hint: 'run the command again to decommission it',
   }
 }
 

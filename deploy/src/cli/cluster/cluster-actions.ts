@@ -117,7 +117,7 @@ function unhealthyError(cluster: ClusterDescription, unreachable: readonly numbe
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
   // A caller without Describe on the cluster receives no causes.
   const text =
-    clusterProblemTitles.length > 0 ? problemText(clusterProblemTitles, 0) : problemText(symptoms, untoldProblemCount)
+    clusterProblemTitles.length > 0 ? problemText(clusterProblemTitles) : problemText(symptoms, untoldProblemCount)
   return new CommandError(
     'UNHEALTHY',
     `${text} (partitions: ${partitionText(partitions)})`,
@@ -176,11 +176,7 @@ function renderCluster(cluster: ClusterDescription): string {
 }
 
 function healthText({ causes, problems, untoldProblemCount }: ClusterDescription): string {
-  if (causes.length > 0)
-    return problemText(
-      causes.map(({ title }) => title),
-      0,
-    )
+  if (causes.length > 0) return problemText(causes.map(({ title }) => title))
   return problems.length === 0 ? 'no known problems' : problemText(problems, untoldProblemCount)
 }
 

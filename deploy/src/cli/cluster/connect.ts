@@ -7,21 +7,17 @@ import {
   type Notice,
   SILENT_LOGGER,
 } from '@stratalog/client'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { type AccessOptions, resolveClusterAccess } from './cluster-access.ts'
 
-/** Options without an argument, by their names in camel case. Each is true if it is given. */
-export type Switches<Name extends string> = { readonly [Each in Name]?: true }
+/** The options of every command that connects to a cluster, and the command's own switches. */
+export type ClusterOptions<Switch extends string = never> = LocalOptions<Switch> & AccessOptions & RequestOptions
 
-interface CommonOptions extends AccessOptions {
+interface RequestOptions {
   /** Deadline of a call, ms. */
   readonly timeout?: number
-  readonly output: OutputFormat
 }
-
-/** The options of every command that connects to a cluster, and the command's own switches. */
-export type ClusterOptions<Switch extends string = never> = CommonOptions & Switches<Switch>
 
 export async function withClient<Result>(
   options: ClusterOptions,

@@ -7,7 +7,7 @@
 const PROBLEMS_SHOWN_MAX = 5
 
 /** @param omittedCount the number of additional problems that the broker counted but did not list. */
-export function problemText(problems: readonly string[], omittedCount: number): string {
+export function problemText(problems: readonly string[], omittedCount = 0): string {
   const shown = problems.slice(0, PROBLEMS_SHOWN_MAX)
   const more = problems.length - shown.length + omittedCount
   return [...shown, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')

@@ -36,8 +36,7 @@ const LOGGED_REPORT =
 
 export async function recoverCluster(options: RecoverOptions & ConfigOptions): Promise<void> {
   if (options.data === undefined && options.config === undefined && options.set === undefined) {
-    await recoverThroughClient({ includesControllers: true }, options)
-    return
+    return await recoverThroughClient({ includesControllers: true }, options)
   }
   const { withStoppedHost } = await import('./stopped-host-recovery.ts')
   await withStoppedHost(options, (recovery) => recover(recovery, options, `Start the broker again. ${NEXT_STEPS}`))

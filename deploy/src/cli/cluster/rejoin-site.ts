@@ -3,11 +3,9 @@ import { loadConfig, prepareRejoin, type Rejoin } from '@stratalog/broker'
 import { type ConfigOptions, configInputs } from '../broker/config-inputs.ts'
 import { processesOn } from '../broker/host-layout.ts'
 import { disksOf, planHost } from '../broker/host-plan.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument } from '../output/printer.ts'
+import { type LocalOptions, printDocument } from '../output/printer.ts'
 
-interface RejoinOptions extends ConfigOptions {
-  readonly output: OutputFormat
+interface RejoinOptions extends ConfigOptions, LocalOptions {
   readonly join?: string
 }
 

@@ -1,17 +1,16 @@
 /** `stratalog dev`: runs a local cluster until it receives a signal. */
 
 import { ignoreOutputErrors } from '../output/closed-output.ts'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { startLocalWriter } from '../table/local-writer.ts'
 import { type BrokerEvent, DevCluster } from './dev-cluster.ts'
 
-interface DevOptions {
+interface DevOptions extends LocalOptions {
   readonly brokers: number
   readonly data: string
   readonly port: number
-  readonly output: OutputFormat
 }
 
 export async function runDev(options: DevOptions): Promise<void> {

@@ -1,7 +1,8 @@
 /** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
 import { type Command, Option } from 'commander'
-import { choiceListArgument, clusterSubcommand, lazyActions, listArgument, subcommand } from './shared-options.ts'
+import { choiceListArgument, listArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const OPERATIONS: readonly AclOperation[] = [
   ...(['all', 'read', 'write', 'create', 'delete', 'alter', 'describe'] as const),

@@ -1,16 +1,7 @@
 /** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory or a bucket, and restore them. */
 import { type Command, InvalidArgumentError } from 'commander'
-import {
-  byteCountArgument,
-  durationOption,
-  integerArgument,
-  lazyActions,
-  listArgument,
-  localSubcommand,
-  pairArgument,
-  subcommand,
-  withClusterOptions,
-} from './shared-options.ts'
+import { byteCountArgument, integerArgument, listArgument, pairArgument } from './argument-parsers.ts'
+import { durationOption, lazyActions, localSubcommand, subcommand, withClusterOptions } from './shared-options.ts'
 
 const LOCATION_HELP = `A location is a directory, file:///DIRECTORY, or s3://BUCKET/PREFIX with the optional parameters endpoint, region,
 credentials (env, file:PATH or aws), addressing (auto, path or virtual-hosted), encryption (none, sse-s3 or sse-kms),

@@ -1,17 +1,8 @@
 /** `stratalog broker`: runs a broker in this process; its subcommands manage the brokers of a cluster. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { BrokerOptions } from '../broker/run-broker.ts'
-import {
-  BROKER_ID_MAX,
-  brokerIdArgument,
-  clusterSubcommand,
-  durationOption,
-  integerListArgument,
-  lazyActions,
-  listArgument,
-  localSubcommand,
-  pairArgument,
-} from './shared-options.ts'
+import { BROKER_ID_MAX, brokerIdArgument, integerListArgument, listArgument, pairArgument } from './argument-parsers.ts'
+import { clusterSubcommand, durationOption, lazyActions, localSubcommand } from './shared-options.ts'
 
 const HOST_HELP = 'all brokers of this host, instead of one id'
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))

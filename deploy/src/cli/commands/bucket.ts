@@ -1,10 +1,10 @@
 /** `stratalog bucket`: tests and inspects the object store of tiered storage. */
 import type { Command } from 'commander'
+import { listArgument } from './argument-parsers.ts'
 import {
   clusterSubcommand,
   durationOption,
   lazyActions,
-  listArgument,
   localSubcommand,
   subcommand,
   withJsonOption,

@@ -1,7 +1,8 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { type Command, Option } from 'commander'
+import { durationArgument, integerArgument } from './argument-parsers.ts'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import { clusterSubcommand, durationArgument, integerArgument, lazyActions, subcommand } from './shared-options.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))

@@ -1,7 +1,8 @@
 /** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
 import { type Command, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
-import { integerArgument, integerListArgument, lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
+import { integerArgument, integerListArgument } from './argument-parsers.ts'
+import { lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Positions (--from, --until): earliest, latest, an OFFSET, a time ago such as 1h, or @TIME, where TIME is
@@ -23,16 +24,8 @@ export function addConsumeCommand(program: Command): void {
   const command = subcommand(program, 'consume', 'print records from a topic, or from several topics as a group member')
     .argument('[topic...]', 'topic to read; several require --group')
     .option('--from <position>', 'start position', 'earliest')
-    .addOption(
-      new Option('--tail <number>', 'start at the last records of all partitions together')
-        .argParser(integerArgument(1, 100_000))
-        .conflicts(['from', 'group']),
-    )
-    .addOption(
-      new Option('--tail-each <number>', 'start at the last records of each partition')
-        .argParser(integerArgument(1, 100_000))
-        .conflicts(['from', 'group', 'tail']),
-    )
+    .addOption(tailOption('--tail <number>', 'start at the last records of all partitions together'))
+    .addOption(tailOption('--tail-each <number>', 'start at the last records of each partition').conflicts('tail'))
     .option('--until <position>', 'end position, exclusive')
     .option('--count <number>', 'exit after this number of records', integerArgument(1, Number.MAX_SAFE_INTEGER))
     .option('--partition <number>', 'only this partition (repeatable)', integerListArgument(0, 2 ** 31 - 1))
@@ -54,4 +47,8 @@ export function addConsumeCommand(program: Command): void {
   withClusterOptions(withDecodeOptions(command)).action(
     lazyActions(() => import('../consume/run-consume.ts'))('runConsume'),
   )
+}
+
+function tailOption(flags: string, description: string): Option {
+  return new Option(flags, description).argParser(integerArgument(1, 100_000)).conflicts(['from', 'group'])
 }

@@ -1,6 +1,7 @@
 /** `stratalog demo`, which `npm start` runs: a local cluster loaded with real records. */
 import { type Command, Option } from 'commander'
-import { integerArgument, lazyActions, subcommand } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
+import { lazyActions, subcommand } from './shared-options.ts'
 
 export function addDemoCommand(program: Command): void {
   subcommand(program, 'demo', 'run a local cluster, load 20,000 real flights into it and read them back')

@@ -1,6 +1,7 @@
 /** `stratalog dev`: a cluster of broker processes on this machine, for trying things out. */
 import type { Command } from 'commander'
-import { integerArgument, lazyActions, localSubcommand } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
+import { lazyActions, localSubcommand } from './shared-options.ts'
 
 export function addDevCommand(program: Command): void {
   localSubcommand(program, 'dev', 'run a local cluster in the foreground')

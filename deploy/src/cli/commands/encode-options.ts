@@ -2,7 +2,7 @@
 import type { RecordPart } from '@stratalog/registry'
 import { type Command, Option } from 'commander'
 import { withRegistryOptions } from '../schema/registry-options.ts'
-import { integerArgument } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
 
 const HELP_GROUP = 'Options for encoding JSON input with a schema:'
 

@@ -1,15 +1,8 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
 import type { Command } from 'commander'
-import {
-  choiceListArgument,
-  clusterSubcommand,
-  durationArgument,
-  integerArgument,
-  lazyActions,
-  listArgument,
-  subcommand,
-} from './shared-options.ts'
+import { choiceListArgument, durationArgument, integerArgument, listArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
 const INTERVAL_MS_MIN = 100

@@ -1,13 +1,7 @@
 /** `stratalog import`: moves topics, groups, ACLs, quotas and schemas from Kafka, with the same offsets. */
 import { type Command, Option } from 'commander'
-import {
-  byteCountArgument,
-  integerArgument,
-  lazyActions,
-  listArgument,
-  subcommand,
-  withClusterOptions,
-} from './shared-options.ts'
+import { byteCountArgument, integerArgument, listArgument } from './argument-parsers.ts'
+import { lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Records keep their offsets, so groups continue where they were. Nothing is written to Kafka. After any interruption, the same

@@ -7,7 +7,7 @@ import {
   SEPARATORS,
   type TypeDeclaration,
 } from '../input/csv/csv-options.ts'
-import { integerArgument, listArgument } from './shared-options.ts'
+import { integerArgument, listArgument } from './argument-parsers.ts'
 
 const LINES_MAX = Number.MAX_SAFE_INTEGER
 const HEADER_LINE_MAX = 10_000

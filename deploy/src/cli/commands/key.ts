@@ -1,15 +1,11 @@
 /** `stratalog key`: reads and conditionally appends the records of one key. */
+
+import type { RecordPart } from '@stratalog/registry'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
+import { integerArgument, listArgument } from './argument-parsers.ts'
 import { encodeOptions, withEncodeOptions } from './encode-options.ts'
-import {
-  integerArgument,
-  lazyActions,
-  listArgument,
-  subcommand,
-  withClusterOptions,
-  withJsonOption,
-} from './shared-options.ts'
+import { lazyActions, subcommand, withClusterOptions, withJsonOption } from './shared-options.ts'
 
 const HELP = `
 The topic needs key.index=true. A key's version is the offset of its last record.
@@ -63,7 +59,7 @@ function withReadOptions(command: Command): Command {
   return withDecodeOptions(command)
 }
 
-function withWriteOptions(command: Command, parts: Parameters<typeof withEncodeOptions>[1]): Command {
+function withWriteOptions(command: Command, parts: readonly RecordPart[]): Command {
   withKeyArguments(command)
     .option(
       '--if-version <version>',

@@ -1,15 +1,8 @@
 /** `stratalog partition`: shows partitions and replicas, and moves them. */
 import type { Command } from 'commander'
+import { brokerIdArgument, brokerListArgument, integerArgument, integerListArgument } from './argument-parsers.ts'
 import { withRecoveryOptions } from './recovery-options.ts'
-import {
-  brokerIdArgument,
-  brokerListArgument,
-  clusterSubcommand,
-  integerArgument,
-  integerListArgument,
-  lazyActions,
-  subcommand,
-} from './shared-options.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const run = lazyActions(() => import('../partition/partition-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))

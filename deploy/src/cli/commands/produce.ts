@@ -1,8 +1,9 @@
 /** `stratalog produce`: writes records from a file or standard input to a topic. */
 import type { Command } from 'commander'
+import { integerArgument } from './argument-parsers.ts'
 import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
-import { choice, integerArgument, lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
+import { choice, lazyActions, subcommand, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Input is UTF-8, unless a byte order mark or --encoding names another encoding. --encoding binary keeps all bytes.

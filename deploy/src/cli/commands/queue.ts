@@ -2,16 +2,10 @@
 import { parseDuration } from '@stratalog/proto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
+import { durationArgument, integerArgument, listArgument } from './argument-parsers.ts'
 import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
-import {
-  clusterSubcommand,
-  durationArgument,
-  integerArgument,
-  lazyActions,
-  listArgument,
-  subcommand,
-} from './shared-options.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const PUT_HELP = `
 Input is read as by \`stratalog produce\`: each line is enqueued as one job, byte for byte, as soon as it is read. For a job with line breaks

@@ -1,14 +1,7 @@
 /** `stratalog quota`: manages client quotas. */
 import type { Command } from 'commander'
-import {
-  byteCountArgument,
-  choiceListArgument,
-  clusterSubcommand,
-  integerArgument,
-  lazyActions,
-  positiveNumberArgument,
-  subcommand,
-} from './shared-options.ts'
+import { byteCountArgument, choiceListArgument, integerArgument, positiveNumberArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'connection_creation_rate']
 const SET_HELP = `

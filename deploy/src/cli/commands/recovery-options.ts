@@ -1,6 +1,7 @@
 /** The options that `cluster recover`, `partition recover` and `site promote` share. */
 import { type Command, Option } from 'commander'
-import { brokerListArgument, listArgument, pairArgument, withClusterOptions } from './shared-options.ts'
+import { brokerListArgument, listArgument, pairArgument } from './argument-parsers.ts'
+import { withClusterOptions } from './shared-options.ts'
 
 export function withRecoveryOptions(command: Command): Command {
   return withClusterOptions(command)

@@ -12,7 +12,8 @@ import {
   SPLITS,
 } from '@stratalog/consumer/option-values'
 import { type Command, Option } from 'commander'
-import { byteCountArgument, choice, integerArgument, integerListArgument, listArgument } from './shared-options.ts'
+import { byteCountArgument, integerArgument, integerListArgument, listArgument } from './argument-parsers.ts'
+import { choice } from './shared-options.ts'
 
 /** Each goes to whichever of the plan, the replay and the sink has an option of that name. */
 export type LibraryOptions = Partial<PlanReplayOptions & ReplayOptions & FormOptions>

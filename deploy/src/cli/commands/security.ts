@@ -1,16 +1,7 @@
 /** `stratalog security`: generates, checks and revokes the certificates of a secured cluster, and its settings. */
 import type { Command } from 'commander'
-import {
-  BROKER_ID_MAX,
-  clusterSubcommand,
-  integerArgument,
-  integerListArgument,
-  lazyActions,
-  listArgument,
-  localSubcommand,
-  subcommand,
-  withClusterOptions,
-} from './shared-options.ts'
+import { BROKER_ID_MAX, integerArgument, integerListArgument, listArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions, localSubcommand, subcommand, withClusterOptions } from './shared-options.ts'
 
 /** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
 const runRevocation = lazyActions(() => import('../security/revoke-actions.ts'))

@@ -1,15 +1,9 @@
 /** `stratalog site`: the active site and the standby site, and the commands for the loss of a site. */
 
 import type { Command } from 'commander'
+import { listArgument, pairArgument } from './argument-parsers.ts'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import {
-  clusterSubcommand,
-  lazyActions,
-  listArgument,
-  localSubcommand,
-  pairArgument,
-  subcommand,
-} from './shared-options.ts'
+import { clusterSubcommand, lazyActions, localSubcommand, subcommand } from './shared-options.ts'
 
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const runRejoin = lazyActions(() => import('../cluster/rejoin-site.ts'))

@@ -2,7 +2,8 @@
 import { type Command, Option } from 'commander'
 import { withRegistryOptions } from '../schema/registry-options.ts'
 import { withCatalogOptions } from '../table/catalog-options.ts'
-import { integerArgument, lazyActions, subcommand, withClusterOptions, withJsonOption } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
+import { lazyActions, subcommand, withClusterOptions, withJsonOption } from './shared-options.ts'
 
 const RUN_HELP = `
 A topic has a table if its table.location is set. Several writers share the tables, and take over from each other.

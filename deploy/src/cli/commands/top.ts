@@ -1,6 +1,7 @@
 /** `stratalog top`: a live view of the brokers, the busiest topics and the groups with the highest lag. */
 import type { Command } from 'commander'
-import { clusterSubcommand, integerArgument, lazyActions } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions } from './shared-options.ts'
 
 /** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
 const run = lazyActions(() => import('../top/run-top.ts'))

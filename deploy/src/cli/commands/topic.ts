@@ -1,14 +1,8 @@
 /** `stratalog topic`: create, list, describe, alter, grow, delete and undelete topics, and delete records. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type DeletionEnd, parseRecordPosition } from '../input/record-position.ts'
-import {
-  clusterSubcommand,
-  integerArgument,
-  lazyActions,
-  listArgument,
-  pairArgument,
-  subcommand,
-} from './shared-options.ts'
+import { integerArgument, listArgument, pairArgument } from './argument-parsers.ts'
+import { clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const PARTITIONS_MAX = 10_000
 const REPLICATION_FACTOR_MAX = 32_767

@@ -1,6 +1,7 @@
 /** `stratalog user`: manages users that authenticate with a password. */
 import { type Command, Option } from 'commander'
-import { choice, clusterSubcommand, integerArgument, lazyActions, subcommand } from './shared-options.ts'
+import { integerArgument } from './argument-parsers.ts'
+import { choice, clusterSubcommand, lazyActions, subcommand } from './shared-options.ts'
 
 const MECHANISMS = ['both', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 const PASSWORD_HELP = `

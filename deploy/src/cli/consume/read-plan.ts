@@ -60,11 +60,8 @@ export function planRanges(request: ReadRequest, results: readonly OffsetResult[
 }
 
 function queryPositionOf(position: RecordPosition): OffsetQuery['position'] {
-  return position.kind === 'timestamp'
-    ? { timestamp: position.timestampMs }
-    : position.kind === 'earliest'
-      ? 'earliest'
-      : 'latest'
+  if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
+  return position.kind === 'earliest' ? 'earliest' : 'latest'
 }
 
 function startOf({ topic, from }: ReadRequest, result: OffsetResult): number {

@@ -13,16 +13,14 @@ import {
   type StartPosition,
 } from '@stratalog/consumer'
 import { pluralize } from '@stratalog/proto'
-import { interruptedError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
 import { parseRecordPosition, type RecordPosition, resolvedTimeText } from '../input/record-position.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import type { RecordFormat } from '../output/record-format.ts'
-import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { printConnectionEvents } from './connection-events.ts'
+import { log, printConnectionEvents } from './connection-events.ts'
 import { createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
 import { choosePartitions, isInPeriod, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
@@ -80,24 +78,14 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
       const { ranges, tails } = await findRanges(client, request, options, shutdown.signal)
       for (const { partition, start } of ranges) progress.positions.set(partition, start)
       const nonEmptyRanges = ranges.filter(({ start, end }) => end === null || start < end)
-      if (nonEmptyRanges.length > 0)
-        await copyRecords(client, request, nonEmptyRanges, {
-          startPosition: tails === null ? startPositionOf(request.from) : null,
-          tails,
-          options,
-          format,
-          progress,
-          signal: shutdown.signal,
-        })
+      if (nonEmptyRanges.length === 0) return
+      await copyRecords(client, request, nonEmptyRanges, { tails, options, format, progress, signal: shutdown.signal })
     })
   } catch (error) {
-    if (!shutdown.signal.aborted) throw error
-    throw interruptedError(
-      `stopped after ${pluralize(progress.recordCount, 'record')}; next offsets: ${positionsText(topic, progress)}`,
-      'resume with --partition P --from OFFSET',
-    )
+    const message = `stopped after ${pluralize(progress.recordCount, 'record')}; next offsets: ${positionsText(topic, progress)}`
+    throw shutdown.explain(error, message, 'resume with --partition P --from OFFSET')
   }
-  if (options.quiet !== true) writeDiagnostic(summary(topic, progress, performance.now() - startedAtMs, options))
+  log(options, summary(topic, progress, performance.now() - startedAtMs, options))
 }
 
 async function findRanges(
@@ -125,11 +113,6 @@ async function findRanges(
 }
 
 interface CopyContext {
-  /**
-   * The symbolic start position; `null` starts at the offsets of the ranges. `earliest` and timestamps are left for the
-   * consumer to resolve, because a precomputed offset could be deleted before the first fetch.
-   */
-  readonly startPosition: StartPosition | null
   /** By partition; `null` without `--tail` and `--tail-each`. */
   readonly tails: ReadonlyMap<number, TailRange> | null
   readonly options: ConsumeOptions
@@ -145,7 +128,8 @@ async function copyRecords(
   context: CopyContext,
 ): Promise<void> {
   const { topic } = request
-  const { startPosition, tails, options, format, progress, signal } = context
+  const { tails, options, format, progress, signal } = context
+  const startPosition = tails === null ? startPositionOf(request.from) : null
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
   using decoder = createDecoder(client, options, format, signal)
@@ -164,14 +148,7 @@ async function copyRecords(
     { signal },
   )
   const connectionFailure = new AbortController()
-  const log = (line: string): void => {
-    if (options.quiet !== true) writeDiagnostic(line)
-  }
-  printConnectionEvents(subscription, log, (error) => {
-    // With --follow the command waits until a broker responds; otherwise it fails.
-    if (options.follow === true) log(`${error.message}\n`)
-    else connectionFailure.abort(error)
-  })
+  printConnectionEvents(subscription, options, connectionFailure)
   const readSignal = AbortSignal.any([signal, connectionFailure.signal])
   try {
     const batches = subscription.batches({ signal: readSignal })
@@ -200,6 +177,10 @@ async function copyRecords(
   }
 }
 
+/**
+ * The symbolic start position; `null` starts at the offsets of the ranges. `earliest` and timestamps are left for the
+ * consumer to resolve, because a precomputed offset could be deleted before the first fetch.
+ */
 function startPositionOf(from: RecordPosition): StartPosition | null {
   if (from.kind === 'earliest') return 'earliest'
   return from.kind === 'timestamp' && from.timestampMs >= 0 ? { timestamp: from.timestampMs } : null

@@ -6,16 +6,9 @@
  */
 
 import { type AdminClient, type Client, isStratalogError, StratalogError } from '@stratalog/client'
-import {
-  type AssignedPartition,
-  type ConsumerBatch,
-  createConsumer,
-  type GroupSubscription,
-  type Isolation,
-} from '@stratalog/consumer'
+import { type AssignedPartition, type ConsumerBatch, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import { pluralize, type TopicPartition } from '@stratalog/proto'
 import { cli, escapeLine } from '@stratalog/proto/terminal-text'
-import { interruptedError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -23,10 +16,9 @@ import { ChunkWriter } from '../output/chunk-writer.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import type { RecordFormat } from '../output/record-format.ts'
-import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { printConnectionEvents } from './connection-events.ts'
+import { log, printConnectionEvents } from './connection-events.ts'
 import { type ConsumeDecoder, createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
 import { findLaggingMembers, type LaggingMember } from './lagging-members.ts'
@@ -48,9 +40,8 @@ class GroupEndDetector {
   /** The other members that still had unread records in their partitions when this member finished. */
   othersWithUnreadRecords: readonly LaggingMember[] = []
   readonly #admin: AdminClient
-  readonly #isolation: Isolation
-  readonly #onReached: () => void
-  readonly #log: (line: string) => void
+  readonly #options: ConsumeOptions
+  readonly #reached: AbortController
   /** Ids of silent members that were reported. */
   readonly #reported = new Set<string>()
   #startedAtMs = 0
@@ -61,21 +52,17 @@ class GroupEndDetector {
   #timer: NodeJS.Timeout | null = null
   #isChecking = false
 
-  /**
-   * @param onReached called once, when this member is done.
-   * @param log prints the reason for waiting.
-   */
-  constructor(admin: AdminClient, isolation: Isolation, onReached: () => void, log: (line: string) => void) {
+  /** @param reached is aborted when this member is done. */
+  constructor(admin: AdminClient, options: ConsumeOptions, reached: AbortController) {
     this.#admin = admin
-    this.#isolation = isolation
-    this.#onReached = onReached
-    this.#log = log
+    this.#options = options
+    this.#reached = reached
   }
 
   /** The `onAssigned` hook: records the end offsets of newly assigned partitions. Errors: any error of ListOffsets. */
   async addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-    const results = await this.#admin.listOffsets(queries, { isolation: this.#isolation })
+    const results = await this.#admin.listOffsets(queries, { isolation: isolationOf(this.#options) })
     for (const { topic, partition, error, visibleEnd } of results) {
       if (error !== null) throw error
       this.#endOffsets.set(keyOf({ topic, partition }), visibleEnd)
@@ -120,7 +107,7 @@ class GroupEndDetector {
       if (this.#mustWaitFor(owners)) return
       this.othersWithUnreadRecords = owners
       this.close()
-      this.#onReached()
+      this.#reached.abort()
     } catch {
       // The coordinator may be unavailable for a moment. If that lasts, the subscription reports it.
     } finally {
@@ -146,7 +133,7 @@ class GroupEndDetector {
       this.#reported.add(member.memberId)
       const silence = `${memberName(owner)} has sent no heartbeat for ${formatDuration(member.silentMs)}`
       const reassignment = `the group reassigns them in ${formatDuration(expiresInMs)} unless it comes back`
-      this.#log(`waiting: ${silence} and holds ${formatTopicPartitions(partitions)}; ${reassignment}\n`)
+      log(this.#options, `waiting: ${silence} and holds ${formatTopicPartitions(partitions)}; ${reassignment}\n`)
     }
     return silent.length > 0
   }
@@ -194,7 +181,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
   }
   using shutdown = new ShutdownSignal()
   const closed = new AbortController()
-  const restoreOutput = onOutputClosed(() => closed.abort())
+  using _outputHandler = onOutputClosed(() => closed.abort())
   const startedAtMs = performance.now()
   const progress: GroupProgress = { recordCount: 0, bytes: 0, committed: new Map(), leftToOthers: [] }
   const exitSignals = {
@@ -209,18 +196,13 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     if (closed.signal.aborted) {
       // The reader may not have read everything that was written to the pipe, so only committed offsets are certain.
       const text = `the output was closed; ${committedText(request.group, progress)}; --count N commits exactly N records\n`
-      if (options.quiet !== true && options.output === 'table') writeDiagnostic(text)
+      if (options.output === 'table') log(options, text)
       return
     }
-    if (!shutdown.signal.aborted) throw withSeekHint(error, request.group)
-    throw interruptedError(
-      `stopped after ${pluralize(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`,
-      'run the same command to resume',
-    )
-  } finally {
-    restoreOutput()
+    const message = `stopped after ${pluralize(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`
+    throw shutdown.explain(withSeekHint(error, request.group), message, 'run the same command to resume')
   }
-  if (options.quiet !== true) writeDiagnostic(summary(request, progress, performance.now() - startedAtMs, options))
+  log(options, summary(request, progress, performance.now() - startedAtMs, options))
 }
 
 interface MemberContext {
@@ -240,10 +222,7 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
   const { group, topics, topicPattern, instanceId, from } = request
   // Check that the topics exist, because the group would wait indefinitely for a mistyped topic.
   if (topics.length > 0) await client.admin.describeTopics(topics, { signal: exitSignals.interrupted })
-  const log = (line: string): void => {
-    if (options.quiet !== true) writeDiagnostic(line)
-  }
-  const endDetector = new GroupEndDetector(client.admin, isolationOf(options), () => exitSignals.reached.abort(), log)
+  const endDetector = new GroupEndDetector(client.admin, options, exitSignals.reached)
   const { interrupted, closed, stalled } = exitSignals
   using decoder = createDecoder(client, options, format, AbortSignal.any([interrupted, closed.signal, stalled.signal]))
   await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
@@ -260,11 +239,8 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
     },
     { signal: exitSignals.interrupted },
   )
-  printGroupEvents(subscription, log, progress)
-  printConnectionEvents(subscription, log, (error) => {
-    if (options.follow === true) log(`${error.message}\n`)
-    else exitSignals.stalled.abort(error)
-  })
+  printGroupEvents(subscription, options, progress)
+  printConnectionEvents(subscription, options, stalled)
   if (options.follow !== true) endDetector.watch(subscription)
   try {
     await copyRecords(subscription, { ...context, decoder }, endDetector)
@@ -327,7 +303,7 @@ async function copyBatch(
 
 function printGroupEvents(
   subscription: GroupSubscription,
-  log: (line: string) => unknown,
+  options: ConsumeOptions,
   { committed }: GroupProgress,
 ): void {
   const { group } = subscription
@@ -338,20 +314,22 @@ function printGroupEvents(
     newlyAssigned.push(...topicPartitions)
   })
   const printAssigned = (): void => {
-    if (!subscription.closed) log(`group ${escapeLine(group)} assigned ${formatTopicPartitions(newlyAssigned)}\n`)
+    if (!subscription.closed)
+      log(options, `group ${escapeLine(group)} assigned ${formatTopicPartitions(newlyAssigned)}\n`)
     newlyAssigned = []
   }
   subscription.on('revoked', (topicPartitions) => {
-    if (!subscription.closed) log(`group ${escapeLine(group)} revoked ${formatTopicPartitions(topicPartitions)}\n`)
+    if (!subscription.closed)
+      log(options, `group ${escapeLine(group)} revoked ${formatTopicPartitions(topicPartitions)}\n`)
   })
   subscription.on('lost', ({ partitions, reason }) =>
-    log(`lost ${formatTopicPartitions(partitions)}: ${reason.message}\n`),
+    log(options, `lost ${formatTopicPartitions(partitions)}: ${reason.message}\n`),
   )
   subscription.on('committed', (offsets) => {
     for (const { topic, partition, offset } of offsets) committed.set(`${topic}-${partition}`, offset)
   })
   subscription.on('commitFailed', ({ topic, partition, error }) =>
-    log(`records of ${topic}-${partition} may be redelivered: ${error.code}: ${error.message}\n`),
+    log(options, `records of ${topic}-${partition} may be redelivered: ${error.code}: ${error.message}\n`),
   )
 }
 

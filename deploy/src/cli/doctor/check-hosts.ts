@@ -63,33 +63,21 @@ function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
     const advice = 'raise the limit where it is started, or LimitNOFILE of its systemd unit'
     const isNearFileLimit = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_FRACTION_MAX
     const openFilesText = `broker ${brokerId} has ${openFiles} files open and may open ${openFilesMax}`
-    return [
-      ...(isNearFileLimit ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raiseCommand)] : []),
-      ...(!isNearFileLimit && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
-        ? [finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raiseCommand)]
-        : []),
-      ...(threadPoolSize < THREAD_POOL_MIN
-        ? [
-            finding(
-              'warning',
-              'limits',
-              `broker ${brokerId} reads and syncs files with ${threadPoolSize} threads, which is slow with several disks or many partitions: set this in its environment`,
-              'UV_THREADPOOL_SIZE=24',
-            ),
-          ]
-        : []),
-    ]
+    const findings: Finding[] = []
+    if (isNearFileLimit) findings.push(finding('problem', 'limits', `${openFilesText}: ${advice}`, raiseCommand))
+    else if (openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN)
+      findings.push(finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raiseCommand))
+    if (threadPoolSize < THREAD_POOL_MIN) {
+      const text = `broker ${brokerId} reads and syncs files with ${threadPoolSize} threads, which is slow with several disks or many partitions: set this in its environment`
+      findings.push(finding('warning', 'limits', text, 'UV_THREADPOOL_SIZE=24'))
+    }
+    return findings
   })
   if (found.length > 0 || hosts.length === 0) return found
   const lowestLimit = Math.min(...hosts.map(({ openFilesMax }) => openFilesMax || Number.POSITIVE_INFINITY))
   const threads = `every broker has at least ${THREAD_POOL_MIN} threads for file I/O; no open file limit is reported`
-  return [
-    finding(
-      'ok',
-      'limits',
-      Number.isFinite(lowestLimit) ? `every broker may open ${lowestLimit} files or more` : threads,
-    ),
-  ]
+  const files = `every broker may open ${lowestLimit} files or more`
+  return [finding('ok', 'limits', Number.isFinite(lowestLimit) ? files : threads)]
 }
 
 function checkCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {

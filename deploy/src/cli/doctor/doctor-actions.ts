@@ -23,14 +23,11 @@ import { checkHosts, type HostsReport } from './check-hosts.ts'
 import { checkSettings } from './check-settings.ts'
 import { FINDING_STATES, type Finding, finding } from './finding.ts'
 
-/** Writes a POSIX `ustar` archive: for each file a 512-byte header, then the content padded to a whole block. */
+/** The block size of a tar archive. */
 const BLOCK_BYTES = 512
 
-interface ArchivedFile {
-  /** At most 100 bytes. */
-  readonly name: string
-  readonly content: string
-}
+/** The name has at most 100 bytes. */
+type ArchivedFile = readonly [name: string, content: string]
 
 interface BundleContents {
   readonly cluster: ClusterDescription
@@ -128,23 +125,16 @@ async function checkQueues(client: Client): Promise<Finding[]> {
 async function writeBundle(path: string, admin: AdminClient, contents: BundleContents, nowMs: number): Promise<void> {
   const { cluster, hostsReport, findings } = contents
   const directory = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
-  const file = (name: string, data: unknown): ArchivedFile => {
-    return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
-  }
   const [quorum, partitions, groups] = await Promise.all([
     resultOrError(admin.describeQuorum({ retryTimeoutMs: 0 })),
     resultOrError(admin.describePartitions({ includeInternal: true })),
     resultOrError(admin.listGroups({ withProgress: true, retryTimeoutMs: 0 })),
   ])
-  const files = [
-    file('findings', findings),
-    file('cluster', cluster),
-    file('hosts', hostsReport),
-    file('quorum', quorum),
-    file('partitions', partitions),
-    file('groups', groups),
-    file('command', { node: process.version, platform: `${process.platform} ${process.arch}`, atMs: nowMs }),
-  ]
+  const command = { node: process.version, platform: `${process.platform} ${process.arch}`, atMs: nowMs }
+  const parts = { findings, cluster, hosts: hostsReport, quorum, partitions, groups, command }
+  const files = Object.entries(parts).map(
+    ([name, data]): ArchivedFile => [`${directory}/${name}.json`, `${JSON.stringify(data, null, 2)}\n`],
+  )
   try {
     // Owner-only, because topic names and addresses may be confidential.
     await writeFile(path, gzipSync(tarOf(files, nowMs)), { flag: 'wx', mode: 0o600 })
@@ -160,13 +150,11 @@ async function writeBundle(path: string, admin: AdminClient, contents: BundleCon
 }
 
 /** Substitutes the error for a part that cannot be fetched, because a partial bundle is better than none. */
-async function resultOrError<Result>(response: Promise<Result>): Promise<Result | { readonly error: string }> {
-  try {
-    return await response
-  } catch (error) {
+function resultOrError(response: Promise<unknown>): Promise<unknown> {
+  return response.catch((error: unknown) => {
     if (!isStratalogError(error)) throw error
     return { error: `${error.code}: ${error.message}` }
-  }
+  })
 }
 
 /**
@@ -174,7 +162,7 @@ async function resultOrError<Result>(response: Promise<Result>): Promise<Result 
  * Builds the archive. `modifiedAtMs` is the modification time of all files, in ms since 1970.
  */
 function tarOf(files: readonly ArchivedFile[], modifiedAtMs: number): Buffer {
-  const blocks = files.flatMap(({ name, content }) => {
+  const blocks = files.flatMap(([name, content]) => {
     const bytes = Buffer.from(content)
     const padding = Buffer.alloc((BLOCK_BYTES - (bytes.length % BLOCK_BYTES)) % BLOCK_BYTES)
     return [headerOf(name, bytes.length, modifiedAtMs), bytes, padding]

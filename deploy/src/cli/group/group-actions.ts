@@ -3,7 +3,6 @@
 import {
   type AdminClient,
   type Client,
-  type CommittedOffset,
   delay,
   type GroupDescription,
   type GroupListing,
@@ -17,9 +16,8 @@ import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
-import type { OutputFormat } from '../output/failure.ts'
 import { LiveScreen } from '../output/live-screen.ts'
-import { printDocument, printDone, printListing } from '../output/printer.ts'
+import { type OutputFormat, printDocument, printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -27,13 +25,7 @@ import { showAllLags, throwIfIncomplete } from './all-lags.ts'
 import { withGroupSuggestion } from './find-group.ts'
 import { exceededLimits, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
 import { formatGroupType, lagText, partitionColumns, reasonsText, renderGroup } from './group-text.ts'
-import {
-  formatTopicPartitions,
-  groupByTopic,
-  isSelected,
-  parseTopicSelections,
-  type TopicSelection,
-} from './partition-selection.ts'
+import { formatTopicPartitions, groupByTopic, isSelected, parseTopicSelections } from './partition-selection.ts'
 
 interface Snapshot {
   readonly group: GroupDescription
@@ -44,9 +36,7 @@ interface Snapshot {
 /** Prints the groups of all coordinators that responded, and then throws if any coordinator did not. */
 export async function listGroups(options: ClusterOptions & { readonly state?: readonly GroupState[] }): Promise<void> {
   const { state: states, output } = options
-  const { groups, errors } = await withClient(options, ({ admin }) =>
-    admin.listGroups(states === undefined ? {} : { states }),
-  )
+  const { groups, errors } = await withClient(options, ({ admin }) => admin.listGroups(states && { states }))
   printListing<GroupListing>(
     groups,
     [
@@ -100,7 +90,9 @@ export async function deleteOffsets(
 ): Promise<void> {
   const selections = parseTopicSelections(options.topic)
   await withClient(options, async ({ admin }) => {
-    const offsets = await committedOffsets(admin, groupId, selections, options.topic)
+    const all = await withGroupSuggestion(admin, groupId, admin.fetchOffsets(groupId))
+    const offsets = all.filter((partition) => partition.offset !== null && isSelected(selections, partition))
+    if (offsets.length === 0) throw nothingSelectedError(groupId, options.topic)
     const partitionsText = formatTopicPartitions(offsets)
     const warning = `This deletes the committed offsets of group ${groupId} for ${partitionsText}.`
     await confirm({ warning, name: groupId, declinedMessage: 'no offsets were deleted' }, options.yes === true)
@@ -115,12 +107,12 @@ export async function deleteOffsets(
 export async function deleteGroup(groupId: string, options: ClusterOptions<'yes'>): Promise<void> {
   const warning = `This deletes group ${groupId} and its committed offsets.`
   await confirm({ warning, name: groupId, declinedMessage: `group ${groupId} was not deleted` }, options.yes === true)
-  await withClient(options, ({ admin }) => withGroupSuggestion(admin, groupId, () => admin.deleteGroup(groupId)))
+  await withClient(options, ({ admin }) => withGroupSuggestion(admin, groupId, admin.deleteGroup(groupId)))
   printDone(`deleted group ${groupId}`, { deleted: true, groupId }, options.output)
 }
 
 function describe(admin: AdminClient, groupId: string): Promise<GroupDescription> {
-  return withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId))
+  return withGroupSuggestion(admin, groupId, admin.describeGroup(groupId))
 }
 
 function renderLag(group: GroupDescription, partitions: GroupDescription['partitions'], total: LagTotal): string {
@@ -145,19 +137,6 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
   }
 }
 
-/** The committed offsets of the selected partitions. Errors: `USAGE` if there are none. */
-async function committedOffsets(
-  admin: AdminClient,
-  groupId: string,
-  selections: readonly TopicSelection[],
-  topicArguments: readonly string[],
-): Promise<CommittedOffset[]> {
-  const all = await withGroupSuggestion(admin, groupId, () => admin.fetchOffsets(groupId))
-  const chosen = all.filter((partition) => partition.offset !== null && isSelected(selections, partition))
-  if (chosen.length === 0) throw nothingSelectedError(groupId, topicArguments)
-  return chosen
-}
-
 function nothingSelectedError(groupId: string, topicArguments: readonly string[]): Error {
   return usageError(
     `group ${groupId} has no committed offsets for ${topicArguments.join(', ')}`,
@@ -179,7 +158,7 @@ async function watchGroup(
   let last: Snapshot | null = null
   for (;;) {
     try {
-      const group = await withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId, { signal }))
+      const group = await withGroupSuggestion(admin, groupId, admin.describeGroup(groupId, { signal }))
       const snapshot = { group, atMs: performance.now() }
       if (output === 'table') screen.draw(renderPage(snapshot, last, null))
       else writeOutput(`${JSON.stringify(group)}\n`)
@@ -189,11 +168,8 @@ async function watchGroup(
       if (!isStratalogError(error) || !error.retriable) throw error
       if (output === 'table') screen.draw(last === null ? `${errorText(error)}\n` : renderPage(last, null, error))
     }
-    try {
-      await delay(intervalMs, signal)
-    } catch {
-      return
-    }
+    await delay(intervalMs, signal).catch(() => undefined)
+    if (signal.aborted) return
   }
 }
 

@@ -17,15 +17,10 @@ export interface LagTotal {
 }
 
 export function totalLag(partitions: readonly GroupPartitionDescription[]): LagTotal {
-  let lagRecords = 0
-  let lagMs: number | null = null
-  for (const partition of partitions) {
-    lagRecords += partition.lagRecords ?? 0
-    if (partition.lagMs !== null) lagMs = Math.max(lagMs ?? 0, partition.lagMs)
-  }
+  const lagsMs = partitions.flatMap(({ lagMs }) => lagMs ?? [])
   return {
-    lagRecords,
-    lagMs,
+    lagRecords: partitions.reduce((sum, { lagRecords }) => sum + (lagRecords ?? 0), 0),
+    lagMs: lagsMs.length === 0 ? null : lagsMs.reduce((max, lagMs) => Math.max(max, lagMs), 0),
     uncommittedCount: partitions.filter(({ committedOffset }) => committedOffset === null).length,
     unknownCount: partitions.filter(({ visibleEnd }) => visibleEnd === null).length,
   }

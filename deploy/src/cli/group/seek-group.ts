@@ -8,7 +8,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { formatCount, parseDuration, pluralize } from '@stratalog/proto'
-import { type CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
@@ -45,7 +45,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     const plan = await admin.resetOffsets(groupId, { to, partitions, dryRun: true })
     if (plan.length === 0) throw await nothingToMoveError(admin, groupId)
     const moves = plan.filter(({ fromOffset, toOffset }) => fromOffset !== toOffset)
-    if (output === 'table') writeOutput(renderResets(plan))
+    if (output === 'table') writeOutput(renderTable(COLUMNS, plan))
     throwIfAnyFailed(plan, 'nothing was moved')
     if (dryRun || moves.length === 0) {
       const sentence =
@@ -60,7 +60,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     const applied = await admin.resetOffsets(groupId, { to, partitions: groupByTopic(moves) })
     throwIfAnyFailed(applied, 'the others were moved')
     // Show the offsets again if they differ from the preview, which happens if a partition has grown in the meantime.
-    if (output === 'table' && targetOffsetsDiffer(applied, moves)) writeOutput(renderResets(applied))
+    if (output === 'table' && targetOffsetsDiffer(applied, moves)) writeOutput(renderTable(COLUMNS, applied))
     const data = { moved: true, groupId, resets: applied.map(resetAsJson) }
     printDone(`moved ${pluralize(applied.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
   })
@@ -70,16 +70,13 @@ function resetAsJson({ topic, partition, fromOffset, toOffset }: OffsetResetResu
   return { topic, partition, fromOffset, toOffset }
 }
 
-function renderResets(resets: readonly OffsetResetResult[]): string {
-  const columns: readonly Column<OffsetResetResult>[] = [
-    leftColumn('TOPIC', ({ topic }) => topic),
-    rightColumn('PARTITION', ({ partition }) => partition),
-    rightColumn('FROM', ({ fromOffset }) => fromOffset ?? '-'),
-    rightColumn('TO', ({ toOffset, error }) => error?.code ?? String(toOffset)),
-    rightColumn('CHANGE', changeText),
-  ]
-  return renderTable(columns, resets)
-}
+const COLUMNS: readonly Column<OffsetResetResult>[] = [
+  leftColumn('TOPIC', ({ topic }) => topic),
+  rightColumn('PARTITION', ({ partition }) => partition),
+  rightColumn('FROM', ({ fromOffset }) => fromOffset ?? '-'),
+  rightColumn('TO', ({ toOffset, error }) => error?.code ?? String(toOffset)),
+  rightColumn('CHANGE', changeText),
+]
 
 function changeText({ fromOffset: from, toOffset: to }: OffsetResetResult): string {
   if (to === null) return '-'
@@ -123,18 +120,14 @@ export function parseSeekTarget(text: string, nowMs: number): ResetTarget {
     if (position.kind === 'offset') return { offset: position.offset }
     return position.kind === 'timestamp' ? { timestamp: position.timestampMs } : position.kind
   } catch {
-    throw invalidTarget(text)
+    throw usageError(
+      `invalid value ${JSON.stringify(text)} for --to`,
+      'use earliest, latest, an offset, a time such as 2026-01-31T12:00:00Z, a duration ago such as 2h, +N, -N or group:OTHER',
+    )
   }
 }
 
 /** Formats a timestamp target as ` to 2026-01-31T00:00:00+09:00`; returns an empty string for other targets. */
 function seekTimeText(target: ResetTarget): string {
   return typeof target === 'object' && 'timestamp' in target ? ` to ${formatTimestamp(target.timestamp)}` : ''
-}
-
-function invalidTarget(text: string): CommandError {
-  return usageError(
-    `invalid value ${JSON.stringify(text)} for --to`,
-    'use earliest, latest, an offset, a time such as 2026-01-31T12:00:00Z, a duration ago such as 2h, +N, -N or group:OTHER',
-  )
 }

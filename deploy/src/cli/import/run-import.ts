@@ -32,8 +32,7 @@ import { Stage } from '../../kafka-import/stage.ts'
 import { accessOfService } from '../../kafka-import/write-state.ts'
 import type { CopyInOptions } from '../backup/copy-options.ts'
 import { withClient } from '../cluster/connect.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument, printDone } from '../output/printer.ts'
+import { type OutputFormat, printDocument, printDone } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
@@ -64,12 +63,10 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   leftColumn('CUTOVER', ({ cutover }) => cutover),
 ]
 
-export interface KafkaImportOptions extends CopyInOptions {
+export interface KafkaImportOptions extends CopyInOptions<'follow' | 'finish'> {
   readonly from: string
   readonly commandConfig?: string
   readonly fromRegistry?: string
-  readonly follow?: true
-  readonly finish?: true
   readonly group?: readonly string[]
   readonly stage: string
 }
@@ -89,7 +86,7 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
   using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   setMaxListeners(0, signal)
-  const progress = new ProgressLine(options.output)
+  using progress = new ProgressLine(options.output, options.quiet)
   try {
     using kafka = new KafkaCluster(addresses, security, signal)
     await kafka.retrying(() => kafka.refresh(), CONNECT_TIMEOUT_MS)
@@ -108,8 +105,6 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
     if (!signal.aborted) throw error
     if (!options.follow)
       throw interruptedError('stopped before the import was complete', 'run the same command to continue')
-  } finally {
-    progress.stop()
   }
 }
 
@@ -134,13 +129,12 @@ async function run(
   const differences = await checkPlan(context, plan, { registry, bucketUrl }, options)
   if (options.dryRun) return
   const onWarning = (warning: Warning): void => printWarning(warning, output)
-  const show = (line: string, data: object): void => void (options.quiet || progress.show(line, data))
   const copier = new TopicCopier(kafka, stage, {
     parallelism,
     limiter: rateLimit === undefined ? null : new RateLimiter(createRateLimit(rateLimit)),
     onWarning,
     onProgress: (copied) =>
-      show(`copied ${formatBytes(copied.bytes)} from Kafka; lag ${formatCount(copied.lag)}`, copied),
+      progress.show(`copied ${formatBytes(copied.bytes)} from Kafka; lag ${formatCount(copied.lag)}`, copied),
   })
   const onCaughtUp = (): void => {
     progress.stop()
@@ -165,7 +159,7 @@ async function run(
     allowsIncomplete: options.allowIncomplete === true,
     onWarning,
     onProgress: (written) =>
-      show(`wrote ${formatBytes(written.bytes)} to the cluster`, { writtenBytes: written.bytes }),
+      progress.show(`wrote ${formatBytes(written.bytes)} to the cluster`, { writtenBytes: written.bytes }),
     beforeWrite: async () => {
       const { missing = [], omissions = [] } = (await schemas({ isDryRun: false, importsRecords })) ?? {}
       const unforeseen = omissions.filter((each) => !registry?.omissions.includes(each))
@@ -223,13 +217,8 @@ async function planImport(context: ImportContext): Promise<ImportPlan> {
   const [bounds, boundsMs] = [await readBounds(context, sources), performance.now()]
   const [topics, all] = [await planTargets(context, sources), await readAccess(kafka)]
   const isAll = selection.topics.length + selection.groups.length === 0
-  const access = isAll
-    ? all
-    : accessOfService(
-        all,
-        [...bounds.keys()],
-        groups.map(({ groupId }) => groupId),
-      )
+  const groupIds = groups.map(({ groupId }) => groupId)
+  const access = isAll ? all : accessOfService(all, [...bounds.keys()], groupIds)
   return { topics, groups, ...skipped, access, bounds, boundsMs }
 }
 
@@ -260,14 +249,8 @@ async function follow(
       )
       selectedMs = performance.now()
     }
-    failures.push(
-      ...(
-        await copier.copy(
-          topics.filter(({ source }) => !importedIds.has(source.topicId)),
-          false,
-        )
-      ).values(),
-    )
+    const pending = topics.filter(({ source }) => !importedIds.has(source.topicId))
+    failures.push(...(await copier.copy(pending, false)).values())
     for (const error of failures) {
       const isExpected = error instanceof KafkaError || (isStratalogError(error) && error.code !== 'OUTPUT_IN_USE')
       if (!isExpected || signal.aborted) throw error

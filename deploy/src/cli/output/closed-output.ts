@@ -28,12 +28,10 @@ export function ignoreOutputErrors(): void {
 
 /**
  * Calls `listener` instead of ending the process when the output is closed.
- * @returns a function that undoes this.
+ * Disposing of the result undoes this.
  */
-export function onOutputClosed(listener: () => void): () => void {
+export function onOutputClosed(listener: () => void): Disposable {
   const previousHandler = closeHandler
   closeHandler = listener
-  return () => {
-    closeHandler = previousHandler
-  }
+  return { [Symbol.dispose]: () => (closeHandler = previousHandler) }
 }

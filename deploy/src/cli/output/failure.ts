@@ -8,9 +8,7 @@ import type { CommandErrorCode } from '@stratalog/proto/diagnostic-codes'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS, exitStatusOf } from '../../diagnostics/exit-status.ts'
-
-/** Value of `--output`. */
-export type OutputFormat = 'table' | 'json' | 'jsonl'
+import type { OutputFormat } from './printer.ts'
 
 /** Longer messages, which may quote large input, are shortened. The limit fits a list of all configuration errors. */
 const MESSAGE_LENGTH_MAX = 16_000

@@ -1,9 +1,17 @@
-/** Prints results on standard output: as text, as one JSON document (`json`), or as one object per line (`jsonl`). */
+/** Prints results on standard output as `--output` selects: as text, as one JSON document, or as one object per line. */
 
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import type { OutputFormat } from './failure.ts'
 import { writeOutput } from './standard-streams.ts'
 import { type Column, renderTable } from './table.ts'
+
+/** Value of `--output`. */
+export type OutputFormat = 'table' | 'json' | 'jsonl'
+
+/** Options without an argument, by their names in camel case. Each is true if it is given. */
+export type Switches<Name extends string> = { readonly [Each in Name]?: true }
+
+/** The options of a command that needs no cluster: `--output`, and the command's own switches. */
+export type LocalOptions<Switch extends string = never> = { readonly output: OutputFormat } & Switches<Switch>
 
 /**
  * Prints a table, or only its header if there are no rows.

@@ -1,7 +1,8 @@
 /** Progress of a command on standard error. */
+
 import { formatCount, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import type { OutputFormat } from './failure.ts'
+import type { OutputFormat } from './printer.ts'
 import { formatBytes, formatRate } from './quantity.ts'
 
 const LOG_INTERVAL_MS = 10_000
@@ -12,13 +13,15 @@ const BAR_WIDTH = 24
  * A progress line that is rewritten in place on a terminal. Elsewhere it is printed every 10 s, or every second as
  * JSON.
  */
-export class ProgressLine {
+export class ProgressLine implements Disposable {
   readonly #format: OutputFormat
+  readonly #isQuiet: boolean
   #printedAtMs: number = performance.now()
   #isDrawn = false
 
-  constructor(format: OutputFormat) {
+  constructor(format: OutputFormat, isQuiet = false) {
     this.#format = format
+    this.#isQuiet = isQuiet
   }
 
   /**
@@ -26,6 +29,7 @@ export class ProgressLine {
    * @param data the progress for JSON output.
    */
   show(line: string, data: unknown = null): void {
+    if (this.#isQuiet) return
     if (process.stderr.isTTY && this.#format === 'table') {
       this.#isDrawn = true
       process.stderr.write(`\r${escapeLine(line)}\u001b[K`)
@@ -41,6 +45,10 @@ export class ProgressLine {
   stop(): void {
     if (this.#isDrawn) process.stderr.write('\r\u001b[K')
     this.#isDrawn = false
+  }
+
+  [Symbol.dispose](): void {
+    this.stop()
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { Warning } from '../../diagnostics/warning.ts'
-import type { OutputFormat } from './failure.ts'
+import type { OutputFormat } from './printer.ts'
 import { writeDiagnostic } from './standard-streams.ts'
 
 /** Prints `warning: CODE: message` and `hint: ...` in the table format, and a line of JSON in any other format. */

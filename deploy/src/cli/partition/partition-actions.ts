@@ -1,11 +1,11 @@
 /** The subcommands of `stratalog partition`. */
 
-import type { TopicMetadata } from '@stratalog/client'
 import {
   formatAddress,
   type LeaderDescription,
   type PartitionDescription,
   type PartitionTiers,
+  type TopicMetadata,
 } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { cli } from '@stratalog/proto/terminal-text'

@@ -2,16 +2,11 @@
 
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { type AccessOptions, toEnvironmentVariables } from '../cluster/cluster-access.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDone, printListing } from '../output/printer.ts'
+import { type LocalOptions, printDone, printListing } from '../output/printer.ts'
 import { leftColumn } from '../output/table.ts'
 import { ProfileStore } from './profile-store.ts'
 
-interface ProfileOptions {
-  readonly output: OutputFormat
-}
-
-export function addProfile(name: string, options: ProfileOptions & AccessOptions & { readonly replace?: true }): void {
+export function addProfile(name: string, options: LocalOptions<'replace'> & AccessOptions): void {
   if (!ProfileStore.isValidName(name)) {
     throw usageError(`invalid profile name ${JSON.stringify(name)}`, 'give up to 64 letters, digits, _, - and .')
   }
@@ -31,7 +26,7 @@ export function addProfile(name: string, options: ProfileOptions & AccessOptions
   printDone(`profile ${name} is saved in ${store.pathOf(name)}`, { name, path: store.pathOf(name) }, options.output)
 }
 
-export function listProfiles({ output }: ProfileOptions): void {
+export function listProfiles({ output }: LocalOptions): void {
   const store = new ProfileStore(process.env)
   const { defaultProfile } = store
   const profiles = store.names().map((name) => {
@@ -57,10 +52,7 @@ export function listProfiles({ output }: ProfileOptions): void {
   )
 }
 
-export function useProfile(
-  name: string | undefined,
-  { none, output }: ProfileOptions & { readonly none?: true },
-): void {
+export function useProfile(name: string | undefined, { none, output }: LocalOptions<'none'>): void {
   if ((name === undefined) !== (none === true))
     throw usageError('expected a profile name or --none', 'give exactly one')
   const store = new ProfileStore(process.env)
@@ -70,7 +62,7 @@ export function useProfile(
   printDone(sentence, { inUse: name ?? null }, output)
 }
 
-export function removeProfile(name: string, { output }: ProfileOptions): void {
+export function removeProfile(name: string, { output }: LocalOptions): void {
   const store = new ProfileStore(process.env)
   assertProfileExists(store, name)
   store.remove(name)

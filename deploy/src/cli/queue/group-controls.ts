@@ -15,10 +15,8 @@ export type Binding = stratalog.v1.Binding
 
 /** @param group undefined for the queue's default group. */
 export async function readControls({ client, name }: Queue<Buffer>, group: string | undefined): Promise<Controls> {
-  return (
-    (await sendRequest(client, QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ??
-    stratalog.v1.QueueControls.create()
-  )
+  const { controls } = await sendRequest(client, QueuesService.describeQueue, { queue: name, group: group ?? name })
+  return controls ?? stratalog.v1.QueueControls.create()
 }
 
 /** Converts controls for JSON output, with the same fields as in the HTTP API. */

@@ -21,8 +21,7 @@ import {
 } from '../input/input-record.ts'
 import { readerFactory } from '../input/open-reader.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDone } from '../output/printer.ts'
+import { type OutputFormat, printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { findInputs, type InputSource, readInput } from '../produce/input-source.ts'
 import { withResumeHint } from '../produce/resume-hint.ts'
@@ -111,25 +110,21 @@ function contentOf(
 class PutReport {
   readonly #queue: string
   readonly #format: OutputFormat
-  #hasIds = false
+  /** Whether any ids were printed. If so, {@link end} must be called to complete the output, even after an error. */
+  hasIds = false
 
   constructor(queue: string, format: OutputFormat) {
     this.#queue = queue
     this.#format = format
   }
 
-  /** Whether any ids were printed. If so, {@link end} must be called to complete the output, even after an error. */
-  get hasIds(): boolean {
-    return this.#hasIds
-  }
-
   addIds(ids: readonly string[]): void {
     if (this.#format === 'table') writeOutput(ids.map((id) => `id: ${escapeLine(id)}\n`).join(''))
     else {
-      const prefix = this.#hasIds ? ',' : `{"queue":${JSON.stringify(this.#queue)},"ids":[`
+      const prefix = this.hasIds ? ',' : `{"queue":${JSON.stringify(this.#queue)},"ids":[`
       writeOutput(prefix + ids.map((id) => JSON.stringify(id)).join(','))
     }
-    this.#hasIds = true
+    this.hasIds = true
   }
 
   end(count: number, isDuplicate = false): void {
@@ -137,7 +132,7 @@ class PutReport {
     if (isDuplicate) {
       const text = `put no job into ${queue}: it was dropped, because a job with its id was put recently`
       printDone(text, { queue, count: 0, duplicate: true }, this.#format)
-    } else if (this.#hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
+    } else if (this.hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
     else printDone(`put ${pluralize(count, 'job')} into ${queue}`, { queue, count }, this.#format)
   }
 }

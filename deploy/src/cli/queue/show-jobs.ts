@@ -80,27 +80,14 @@ export async function showJobs(
   const { state, group } = options
   await withDecoder(name, options, (queue, decoder) =>
     state === 'dead'
-      ? printLongListing<DeadLetter>(
-          {
-            rows: decoder.decodeAll(deadLetters(queue, group)),
-            columns: DEAD_LETTER_COLUMNS,
-            toJson: deadLetterAsJson,
-          },
-          options,
-        )
-      : printLongListing<ListedJob>(
-          { rows: decoder.decodeAll(unfinishedJobs(queue, state)), columns: JOB_COLUMNS, toJson: listedJobAsJson },
-          options,
-        ),
+      ? printLongListing(decoder.decodeAll(deadLetters(queue, group)), DEAD_LETTER_COLUMNS, options, deadLetterAsJson)
+      : printLongListing(decoder.decodeAll(unfinishedJobs(queue, state)), JOB_COLUMNS, options, listedJobAsJson),
   )
 }
 
 export async function showSchedules(name: string, options: ListOptions): Promise<void> {
   await withDecoder(name, options, (queue, decoder) =>
-    printLongListing(
-      { rows: decoder.decodeAll(queue.schedules()), columns: SCHEDULE_COLUMNS, toJson: listedJobAsJson },
-      options,
-    ),
+    printLongListing(decoder.decodeAll(queue.schedules()), SCHEDULE_COLUMNS, options, listedJobAsJson),
   )
 }
 

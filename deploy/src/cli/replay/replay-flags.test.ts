@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/client'
-import { replayCommand } from '../commands/replay.ts'
+import { Command } from 'commander'
+import { addReplayCommand } from '../commands/replay.ts'
 import { REPLAY_FLAGS } from '../commands/replay-flags.ts'
 import { withCliFlags } from './cli-flags.ts'
 import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+
+function replayCommand(): Command {
+  const program = new Command()
+  addReplayCommand(program)
+  return program.commands[0]!
+}
 
 function requestOf(flags: string): ReplayRequest {
   const command = replayCommand()

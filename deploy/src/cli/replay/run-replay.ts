@@ -79,7 +79,7 @@ async function run(
   }
   const isAppended = options.append === true && destination !== null
   const earlierRequest = isAppended ? readCheckpoint(checkpointDirOf(request)!)?.request : undefined
-  const bar = new ProgressLine(options.output)
+  const bar = new ProgressLine(options.output, options.quiet)
   let lastProgress: ReplayProgress | null = null
   try {
     const summary = await replay({
@@ -92,7 +92,7 @@ async function run(
       signal,
       onProgress: (progress) => {
         lastProgress = progress
-        if (options.quiet !== true) bar.show(progressBarLine(progress), progress)
+        bar.show(progressBarLine(progress), progress)
       },
     })
     bar.stop()

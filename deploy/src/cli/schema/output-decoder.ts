@@ -21,7 +21,7 @@ import {
   type WireHeaders,
 } from '@stratalog/registry'
 import { type DecodedJson, payloadJson } from '@stratalog/registry/decoded-json'
-import type { OutputFormat } from '../output/failure.ts'
+import type { OutputFormat } from '../output/printer.ts'
 import type { DecodedParts } from '../output/record-format.ts'
 import { printWarning } from '../output/warning.ts'
 import { foreignRegistry, type RegistryCommandOptions } from './open-registry.ts'

@@ -17,15 +17,7 @@ import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open
 import { readVersions } from './read-subjects.ts'
 import { readSchemaFile, typeFor } from './schema-file.ts'
 
-interface SettingOptions<Value> extends RegistryCommandOptions {
-  readonly set?: Value
-  readonly unset?: true
-}
-
-interface Setting<Value> {
-  readonly name: 'compatibility' | 'mode'
-  write(registry: SchemaRegistryClient, subject: string | null, value: Value | null): Promise<void>
-}
+type SettingOptions<Value> = RegistryCommandOptions<'unset'> & { readonly set?: Value }
 
 interface SchemaInputOptions extends RegistryCommandOptions {
   readonly type?: SchemaType
@@ -126,10 +118,9 @@ export async function manageCompatibility(
   subject: string | undefined,
   options: SettingOptions<CompatibilityLevel>,
 ): Promise<void> {
-  await manage(subject ?? null, options, {
-    name: 'compatibility',
-    write: (registry, scope, level) => registry.setCompatibility(scope, level),
-  })
+  await manage(subject ?? null, options, 'compatibility', (registry, level) =>
+    registry.setCompatibility(subject ?? null, level),
+  )
 }
 
 export async function manageMode(
@@ -138,21 +129,19 @@ export async function manageMode(
 ): Promise<void> {
   const { force } = options
   if (force && options.set !== 'IMPORT') throw usageError('--force requires --set IMPORT', 'omit --force')
-  await manage(subject ?? null, options, {
-    name: 'mode',
-    write: (registry, scope, mode) => registry.setMode(scope, mode, { force }),
-  })
+  await manage(subject ?? null, options, 'mode', (registry, mode) => registry.setMode(subject ?? null, mode, { force }))
 }
 
 async function manage<Value>(
   subject: string | null,
   options: SettingOptions<Value>,
-  { name, write }: Setting<Value>,
+  name: 'compatibility' | 'mode',
+  write: (registry: SchemaRegistryClient, value: Value | null) => Promise<void>,
 ): Promise<void> {
   await withRegistry(options, async (registry) => {
     const readOwn = async (): Promise<string | null> => (await unlessMissing<string>(registry[name](subject))) ?? null
-    if (options.set !== undefined) await write(registry, subject, options.set)
-    else if (options.unset && (await readOwn()) !== null) await write(registry, subject, null)
+    if (options.set !== undefined) await write(registry, options.set)
+    else if (options.unset && (await readOwn()) !== null) await write(registry, null)
     if (subject !== null && options.set !== undefined && (await unlessMissing(registry.versions(subject))) === null) {
       const message = `the subject ${subject} has no versions; the setting applies once it has`
       printWarning(

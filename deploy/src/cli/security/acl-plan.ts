@@ -1,21 +1,18 @@
 /** Converts the options of `stratalog acl` into ACLs and filters. Pure. */
 import type { AclFilter, AclOperation, NewAcl, ResourceType } from '@stratalog/client'
 import { usageError } from '../../diagnostics/command-error.ts'
+import type { Switches } from '../output/printer.ts'
 
-export interface ResourceOptions {
+export interface ResourceOptions extends Switches<'cluster' | 'prefix'> {
   readonly topic?: readonly string[]
   readonly group?: readonly string[]
   readonly transactionalId?: readonly string[]
-  readonly cluster?: true
-  readonly prefix?: true
 }
 
-export interface NewAclOptions extends ResourceOptions {
+export interface NewAclOptions extends ResourceOptions, Switches<'producer' | 'consumer'> {
   readonly allow?: readonly string[]
   readonly deny?: readonly string[]
   readonly operation?: readonly AclOperation[]
-  readonly producer?: true
-  readonly consumer?: true
   readonly host?: readonly string[]
 }
 

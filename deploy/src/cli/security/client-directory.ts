@@ -98,9 +98,7 @@ export function checkClientName(name: string): void {
 }
 
 function bootstrapOf(cluster: ClusterFile): string {
-  return allBrokers(cluster)
-    .map((broker) => formatAddress(broker))
-    .join(',')
+  return allBrokers(cluster).map(formatAddress).join(',')
 }
 
 /** Renders `client.env`, a file of environment variables. */

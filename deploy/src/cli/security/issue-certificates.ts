@@ -1,7 +1,7 @@
 /** `stratalog security issue`: certificates for new, moved and existing brokers and clients. */
 import { issueBrokerCertificate } from '@stratalog/broker'
 import { usageError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { type BrokerHost, parseBrokerHosts } from './broker-host.ts'
 import { addressSettings, renderBrokerSettings } from './broker-settings.ts'
@@ -23,13 +23,11 @@ interface UpdatedSettings {
   readonly skipped: readonly string[]
 }
 
-interface IssueOptions {
+interface IssueOptions extends LocalOptions<'renew'> {
   readonly dir: string
   readonly days: number
-  readonly output: OutputFormat
   readonly broker?: readonly string[]
   readonly client?: readonly string[]
-  readonly renew?: true
   readonly processes?: number
 }
 
@@ -44,12 +42,10 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   for (const name of newClients) checkClientName(name)
   const directory = new SecurityDirectory(dir)
   const [ca, previousCluster] = [await directory.readCa(), await directory.readCluster()]
-  const namedBrokers = parseBrokerHosts(broker, options.processes).map((named) => {
-    return {
-      processCount: allBrokers(previousCluster).find(({ brokerId }) => brokerId === named.brokerId)?.processCount,
-      ...named,
-    }
-  })
+  const namedBrokers = parseBrokerHosts(broker, options.processes).map((named) => ({
+    processCount: allBrokers(previousCluster).find(({ brokerId }) => brokerId === named.brokerId)?.processCount,
+    ...named,
+  }))
   const cluster = withBrokers(previousCluster, namedBrokers)
   const { clusterId } = cluster
   // All certificates are issued before the first write, so that an invalid host name changes nothing.

@@ -122,14 +122,9 @@ async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
   const revocations: Revocation[] = []
   for (const { commonName, file } of ownersOf(options)) {
     const path = join(options.dir, commonName, file)
-    const latest = await readIdentity(path, hint)
+    const { commonName: name, issuer, notBeforeS } = await readIdentity(path, hint)
     warnIfShared(await readCertificate(path), options)
-    revocations.push({
-      kind: 'name',
-      commonName: latest.commonName,
-      issuer: latest.issuer,
-      notBeforeS: latest.notBeforeS,
-    })
+    revocations.push({ kind: 'name', commonName: name, issuer, notBeforeS })
   }
   return revocations
 }

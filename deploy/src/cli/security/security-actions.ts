@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { createClusterAuthority, issueBrokerCertificate } from '@stratalog/broker'
 import { cli } from '@stratalog/proto/terminal-text'
 import { usageError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { parseBrokerHosts } from './broker-host.ts'
 import { renderBrokerSettings } from './broker-settings.ts'
@@ -15,11 +15,10 @@ import { reportWritten } from './written-files.ts'
 export { issueCertificates } from './issue-certificates.ts'
 export { checkSecurity } from './security-check.ts'
 
-interface InitOptions {
+interface InitOptions extends LocalOptions {
   readonly dir: string
   /** Validity period of the broker and client certificates. */
   readonly days: number
-  readonly output: OutputFormat
   /** The values of `--broker`, which name the cluster's initial brokers and their hosts. */
   readonly broker: readonly string[]
   readonly clusterId?: string
@@ -30,14 +29,8 @@ interface InitOptions {
 const ADMIN = 'admin'
 const PASSWORD_BYTES = 18
 
-export async function initSecurity({
-  broker,
-  clusterId = newClusterId(),
-  processes,
-  dir,
-  days,
-  output,
-}: InitOptions): Promise<void> {
+export async function initSecurity(options: InitOptions): Promise<void> {
+  const { broker, clusterId = newClusterId(), processes, dir, days, output } = options
   if (!/^[\w-]{1,64}$/.test(clusterId)) {
     throw usageError(`invalid cluster id ${JSON.stringify(clusterId)}`, 'give up to 64 letters, digits, _ and -')
   }

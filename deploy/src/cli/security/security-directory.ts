@@ -70,7 +70,9 @@ export class SecurityDirectory {
         await rename(`${path}.new`, path)
       }
     } catch (cause) {
-      throw writeError(directory, cause)
+      const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause)
+      const message = `${directory} cannot be written (${code})`
+      throw new CommandError('OUTPUT_FAILED', message, 'check its permissions and free space')
     }
   }
 
@@ -116,13 +118,4 @@ export function allBrokers({ founders, joined }: ClusterFile): BrokerHost[] {
 
 export function renderCluster(record: ClusterFile): string {
   return `${JSON.stringify(record, null, 2)}\n`
-}
-
-function writeError(path: string, cause: unknown): CommandError {
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause)
-  return new CommandError(
-    'OUTPUT_FAILED',
-    `${path} cannot be written (${code})`,
-    'check its permissions and free space',
-  )
 }

@@ -1,6 +1,5 @@
 /** Prints which files `stratalog security init` and `stratalog security issue` have written. */
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument } from '../output/printer.ts'
+import { type OutputFormat, printDocument } from '../output/printer.ts'
 
 export interface WrittenFiles {
   readonly dir: string

@@ -11,8 +11,7 @@ import { formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError, fileError } from '../../diagnostics/command-error.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDocument } from '../output/printer.ts'
+import { type LocalOptions, printDocument } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { contentAsJson } from '../output/record-format.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
@@ -23,10 +22,7 @@ const DAMAGE_HINT = 'the partition needs another replica or a backup; docs/log-f
  * Prints one line, or one JSON object, for each batch, index entry and record.
  * Errors: `SEGMENT_DAMAGED` (exit status 6) if the newest batches were lost with the journal.
  */
-export async function dumpSegments(
-  path: string,
-  options: { readonly records?: true; readonly output: OutputFormat },
-): Promise<void> {
+export async function dumpSegments(path: string, options: LocalOptions<'records'>): Promise<void> {
   const out = new ChunkWriter(process.stdout)
   await withFileErrors(path, async () => {
     for await (const entry of dumpSegment(path, { records: options.records === true })) {
@@ -44,7 +40,7 @@ export async function dumpSegments(
 }
 
 /** Checks segments for corruption and prints a report. Errors: `SEGMENT_DAMAGED` (exit status 6). */
-export async function verifySegments(path: string, options: { readonly output: OutputFormat }): Promise<void> {
+export async function verifySegments(path: string, options: LocalOptions): Promise<void> {
   const report = await withFileErrors(path, () => verifySegment(path))
   printDocument(report, () => renderTable(COLUMNS, report.segments), options.output)
   if (report.sound) return
@@ -84,45 +80,34 @@ type ListedEntry = Exclude<SegmentDumpEntry, { kind: 'lost-journal' }>
 type BatchEntry = Extract<SegmentDumpEntry, { kind: 'batch' }>
 
 /** Formats an entry as text, with records indented under their batch. */
-function* entryAsText(entry: ListedEntry): Generator<string, void, undefined> {
+function entryAsText(entry: ListedEntry): string[] {
   switch (entry.kind) {
     case 'file':
-      yield `${entry.path} (${entry.sizeBytes} bytes)`
-      return
-    case 'batch':
-      yield batchLine(entry)
-      if (entry.recordsFault !== null) yield `    cannot be decoded: ${entry.recordsFault}`
-      for (const record of recordsOf(entry)) yield `    ${JSON.stringify(record)}`
-      return
+      return [`${entry.path} (${entry.sizeBytes} bytes)`]
+    case 'batch': {
+      const fault = entry.recordsFault === null ? [] : [`    cannot be decoded: ${entry.recordsFault}`]
+      return [batchLine(entry), ...fault, ...recordsOf(entry).map((record) => `    ${JSON.stringify(record)}`)]
+    }
     case 'index-entry':
-      yield `  offset ${entry.lastOffset} at byte ${entry.position}`
-      return
+      return [`  offset ${entry.lastOffset} at byte ${entry.position}`]
     case 'timeindex-entry':
-      yield `  timestamp ${entry.timestamp} up to offset ${entry.lastOffset}`
-      return
+      return [`  timestamp ${entry.timestamp} up to offset ${entry.lastOffset}`]
     case 'txnindex-entry':
-      yield `  producer ${entry.producerId}: aborted from offset ${entry.firstOffset} to its marker at ${entry.lastOffset}`
-      return
+      return [
+        `  producer ${entry.producerId}: aborted from offset ${entry.firstOffset} to its marker at ${entry.lastOffset}`,
+      ]
     case 'corrupt':
-      yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes are CORRUPT (${entry.reason})`
-      return
+      return [`  at byte ${entry.position}: ${entry.sizeBytes} bytes are CORRUPT (${entry.reason})`]
     case 'incomplete':
-      yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes of an incomplete batch (${entry.reason})`
-      return
-    default:
-      entry satisfies never
+      return [`  at byte ${entry.position}: ${entry.sizeBytes} bytes of an incomplete batch (${entry.reason})`]
   }
 }
 
 /** One JSON object per line, records after their batch. */
-function* entryAsJson(entry: ListedEntry): Generator<string, void, undefined> {
-  if (entry.kind !== 'batch') {
-    yield JSON.stringify(entry)
-    return
-  }
+function entryAsJson(entry: ListedEntry): string[] {
+  if (entry.kind !== 'batch') return [JSON.stringify(entry)]
   const { records: _, ...rest } = entry
-  yield JSON.stringify(rest)
-  for (const record of recordsOf(entry)) yield JSON.stringify({ kind: 'record', ...record })
+  return [JSON.stringify(rest), ...recordsOf(entry).map((record) => JSON.stringify({ kind: 'record', ...record }))]
 }
 
 function batchLine({ position, header, crcMatches, headerFault }: BatchEntry): string {

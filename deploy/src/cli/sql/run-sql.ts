@@ -24,7 +24,7 @@ import { logSource } from '../../sql/topics/topic-reader.ts'
 import { WorkDirectory } from '../../sql/work-directory.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions } from '../output/printer.ts'
 import { ProgressLine, progressBar } from '../output/progress.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
@@ -92,11 +92,7 @@ class ResultPrinter {
   }
 }
 
-interface ReportOptions {
-  readonly output: OutputFormat
-  readonly quiet?: true
-  readonly verbose?: true
-}
+type ReportOptions = LocalOptions<'quiet' | 'verbose'>
 
 const PROGRESS_INTERVAL_MS = 200
 
@@ -190,7 +186,7 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
   using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   // The failed write ends the run instead, which stops DuckDB before the process exits.
-  const restoreOutputHandler = onOutputClosed(() => {})
+  using _outputHandler = onOutputClosed(() => {})
   let printer: ResultPrinter | undefined
   try {
     using directory = new WorkDirectory()
@@ -214,8 +210,6 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
   } catch (error) {
     if (signal.aborted) throw interruptedError('the query was interrupted', 'its output may be incomplete')
     if (printer?.isOutputClosed !== true) throw withCliFlags(error)
-  } finally {
-    restoreOutputHandler()
   }
 }
 
@@ -273,18 +267,9 @@ async function withLog(
   await using source = await openSource(options, client)
   await using inProcess = new FilePool({ source, schemaRegistry, threadCount: 0 })
   await using threads = new FilePool({ source, schemaRegistry, threadCount: parallelism })
-  const settings = { parallelism, skipCorrupt: options.skipCorrupt === true, usesTables: options.table }
-  await action(
-    logSource({
-      ...context,
-      ...settings,
-      allowsIncomplete: options.allowIncomplete === true,
-      source,
-      client,
-      schemaRegistry,
-      pools: { inProcess, threads },
-    }),
-  )
+  const { skipCorrupt = false, table: usesTables, allowIncomplete: allowsIncomplete = false } = options
+  const settings = { parallelism, skipCorrupt, usesTables, allowsIncomplete, schemaRegistry }
+  await action(logSource({ ...context, ...settings, source, client, pools: { inProcess, threads } }))
 }
 
 function readText({ topic, table, log }: ReadReport): string {

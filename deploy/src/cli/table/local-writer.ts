@@ -2,7 +2,7 @@
 import { createClient } from '@stratalog/client'
 import { runTableWriter, type TableEvent } from '@stratalog/consumer'
 import { asStratalogError } from '@stratalog/proto'
-import type { OutputFormat } from '../output/failure.ts'
+import type { OutputFormat } from '../output/printer.ts'
 import { resolveCatalog } from './catalog-options.ts'
 import { WriterLog } from './writer-log.ts'
 

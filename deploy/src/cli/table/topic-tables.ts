@@ -4,17 +4,15 @@ import { join, resolve } from 'node:path'
 import { type AdminClient, delay, isStratalogError, StratalogError, type TableInfo } from '@stratalog/client'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { fallbackOnClusterError } from '../../diagnostics/command-error.ts'
-import type { OutputFormat } from '../output/failure.ts'
+import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { START_WRITER_HINT } from './next-steps.ts'
 
 export const TABLE_LOCATION = 'table.location'
 
 /** The options with which a command sets topic configs. */
-interface ConfigOptions {
+interface ConfigOptions extends LocalOptions<'dryRun'> {
   readonly config?: Readonly<Record<string, string>>
-  readonly dryRun?: true
-  readonly output: OutputFormat
 }
 
 /** A running writer learns of a new table with its next heartbeat, which it sends every 2 s. */
@@ -62,8 +60,7 @@ export async function warnIfMismatched(
   if (!changedKeys.includes('table.mode') && !changedKeys.includes('table.envelope')) return
   const [table] = await findTables(admin, [topic])
   if (table?.error?.code !== 'TABLE_MISMATCH') return
-  const { code, message, hint } = table.error
-  printWarning({ code, message, hint }, output)
+  printWarning(table.error, output)
 }
 
 /** Returns null unless the location is a relative path, or one in the user's home directory. */

@@ -4,8 +4,7 @@ import { pluralize, shortText, type TableGap } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { divergedWarning } from '../../diagnostics/diverged-table.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
-import type { OutputFormat } from '../output/failure.ts'
-import { printDone } from '../output/printer.ts'
+import { type OutputFormat, printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 
 export class WriterLog {

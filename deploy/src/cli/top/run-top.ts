@@ -5,6 +5,7 @@
 
 import { type AdminClient, delay, isStratalogError } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
+import { FREE_COLUMN } from '../cluster/broker-table.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { LiveScreen } from '../output/live-screen.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
@@ -29,9 +30,7 @@ const BROKER_COLUMNS = [
   rightColumn<BrokerActivity>('LEADS', ({ leaderCount }) => leaderCount),
   rightColumn<BrokerActivity>('RECORDS/S', ({ recordsPerSecond }) => formatRate(recordsPerSecond)),
   rightColumn<BrokerActivity>('SIZE', ({ logBytes }) => formatBytes(logBytes)),
-  rightColumn<BrokerActivity>('FREE', ({ diskFreeBytes, diskBytes }) =>
-    diskBytes === 0 ? UNKNOWN : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
-  ),
+  FREE_COLUMN,
 ]
 const TOPIC_COLUMNS = [
   leftColumn<TopicActivity>('TOPIC', ({ topic }) => topic),

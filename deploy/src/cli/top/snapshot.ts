@@ -1,5 +1,5 @@
 /** Computes the data of `stratalog top` from two consecutive samples of the cluster. */
-import type { ClusterDescription, GroupListing, PartitionDescription } from '@stratalog/client'
+import type { BrokerDescription, ClusterDescription, GroupListing, PartitionDescription } from '@stratalog/client'
 
 export interface ClusterSample {
   /** When the sample was taken, in ms on the monotonic clock. */
@@ -9,15 +9,11 @@ export interface ClusterSample {
   readonly groups: readonly GroupListing[]
 }
 
-export interface BrokerActivity {
-  readonly brokerId: number
+export interface BrokerActivity
+  extends Pick<BrokerDescription, 'brokerId' | 'leaderCount' | 'logBytes' | 'diskFreeBytes' | 'diskBytes'> {
   readonly state: string
-  readonly leaderCount: number
   /** Write rate of the partitions that the broker leads; `null` for the first sample. */
   readonly recordsPerSecond: number | null
-  readonly logBytes: number
-  readonly diskFreeBytes: number
-  readonly diskBytes: number
 }
 
 export interface TopicActivity {
@@ -28,10 +24,7 @@ export interface TopicActivity {
   readonly logBytes: number
 }
 
-export interface GroupActivity {
-  readonly groupId: string
-  readonly state: string
-  readonly memberCount: number
+export interface GroupActivity extends Pick<GroupListing, 'groupId' | 'state' | 'memberCount'> {
   readonly lagRecords: number | null
   readonly lagMs: number | null
   /** The record that a member has been processing for a long time, such as `orders-3@481`; null if there is none. */

@@ -9,11 +9,10 @@ import { confirm } from '../confirm.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { assertNoMisplacedKeys } from '../key/misplaced-keys.ts'
-import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
-import { formatNameList, type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
+import { formatNameList, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 import { printWarning } from '../output/warning.ts'
 import { pendingMove } from '../partition/partition-waits.ts'
 import {
@@ -35,38 +34,6 @@ import {
 } from './topic-description.ts'
 
 type FactorOptions = ClusterOptions<'dryRun' | 'wait'>
-
-class PendingElections implements PendingChange<TopicMetadata> {
-  readonly #admin: AdminClient
-  #topic: TopicMetadata
-  /** The number of partitions that had a leader at the previous `explain`; -1 before the first call. */
-  #previousLeaderCount = -1
-
-  constructor(admin: AdminClient, topic: TopicMetadata) {
-    this.#admin = admin
-    this.#topic = topic
-  }
-
-  async poll(): Promise<TopicMetadata | null> {
-    const [topic] = await this.#admin.describeTopics([this.#topic.name])
-    this.#topic = topic!
-    return hasLeaders(this.#topic) ? this.#topic : null
-  }
-
-  async explain(): Promise<Obstacle> {
-    const { name, partitions } = this.#topic
-    const leaderCount = partitions.filter(({ leader }) => leader !== null).length
-    const isStuck = leaderCount === this.#previousLeaderCount
-    this.#previousLeaderCount = leaderCount
-    const reason = `${leaderCount} of ${pluralize(partitions.length, 'partition')} of ${name} have a leader`
-    return { reason, hint: isStuck ? `see 'stratalog cluster health'; the topic exists` : null }
-  }
-}
-
-interface SettingsChange {
-  readonly set?: Readonly<Record<string, string>> | undefined
-  readonly unset?: readonly string[] | undefined
-}
 
 const ENABLE = 'remote.storage.enable'
 const DELETE_ON_DISABLE = 'remote.log.delete.on.disable'
@@ -197,7 +164,7 @@ export async function alterTopics(names: readonly string[], options: AlterOption
 
 async function alterSettings(admin: AdminClient, name: string, options: AlterOptions): Promise<void> {
   const { config: set, unset, dryRun: validateOnly, output } = options
-  if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset }, output)
+  if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, options)
   const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
   const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
   const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
@@ -210,9 +177,9 @@ export async function addPartitions(
   name: string,
   options: ClusterOptions & { readonly partitions: number },
 ): Promise<void> {
-  const topic = await withClient(options, async ({ admin }) => {
-    return await waitForLeaders(admin, await admin.addPartitions(name, options.partitions))
-  })
+  const topic = await withClient(options, async ({ admin }) =>
+    waitForLeaders(admin, await admin.addPartitions(name, options.partitions)),
+  )
   printDone(`topic ${name} has ${pluralize(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
 }
 
@@ -275,15 +242,11 @@ function sumOverPartitions(topic: TopicWithStatus, measure: (partition: Describe
  * warning instead, because it has consented with `remote.log.delete.on.disable`.
  * Resolves at once if the change keeps the history, or the disks have all of it. Errors: `USAGE`; those of the change.
  */
-async function confirmHistoryDeletion(
-  admin: AdminClient,
-  name: string,
-  change: SettingsChange,
-  output: OutputFormat,
-): Promise<void> {
-  const keys = [...Object.keys(change.set ?? {}), ...(change.unset ?? [])]
+async function confirmHistoryDeletion(admin: AdminClient, name: string, options: AlterOptions): Promise<void> {
+  const { config: set, unset, output } = options
+  const keys = [...Object.keys(set ?? {}), ...(unset ?? [])]
   if (!keys.includes(ENABLE) && !keys.includes(DELETE_ON_DISABLE)) return
-  const { configs } = await admin.alterTopicConfig(name, { ...change, validateOnly: true })
+  const { configs } = await admin.alterTopicConfig(name, { set, unset, validateOnly: true })
   const current = await admin.describeTopicConfig(name)
   // The default behind an override that is being unset is unknown, and counts as the value that deletes.
   const settingOf = (key: string): string | undefined =>
@@ -319,7 +282,23 @@ function lossOf({ topic, partition, status, problems }: TieredPartition): string
  * `waitUntilDone` throws only once elections stop making progress.
  */
 async function waitForLeaders(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
-  return hasLeaders(topic) ? topic : await waitUntilDone(new PendingElections(admin, topic))
+  if (hasLeaders(topic)) return topic
+  let current = topic
+  let previousLeaderCount = -1
+  return await waitUntilDone({
+    poll: async () => {
+      current = (await admin.describeTopics([topic.name]))[0]!
+      return hasLeaders(current) ? current : null
+    },
+    explain: async () => {
+      const { name, partitions } = current
+      const leaderCount = partitions.filter(({ leader }) => leader !== null).length
+      const isStuck = leaderCount === previousLeaderCount
+      previousLeaderCount = leaderCount
+      const reason = `${leaderCount} of ${pluralize(partitions.length, 'partition')} of ${name} have a leader`
+      return { reason, hint: isStuck ? `see 'stratalog cluster health'; the topic exists` : null }
+    },
+  })
 }
 
 function hasLeaders({ partitions }: TopicMetadata): boolean {

@@ -4,26 +4,21 @@ import {
   formatAddress,
   type PartitionDescription,
   type PartitionMetadata,
-  type PartitionProblem,
-  type PartitionTiers,
-  type ReplicaDescription,
   type TableInfo,
   type TopicMetadata,
 } from '@stratalog/client'
-import type { OutputFormat } from '../output/failure.ts'
-import { printList } from '../output/printer.ts'
+import { type OutputFormat, printList } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 import { inSyncBrokerIds, standbyColumns } from '../partition/replica-table.ts'
 import { tableAsJson, tableSummary } from '../table/table-text.ts'
 
 /** A partition with the offsets, size and replicas that its leader reports. */
-export interface DescribedPartition extends PartitionMetadata {
-  readonly replicaStates: readonly ReplicaDescription[]
-  readonly standbys?: readonly ReplicaDescription[]
-  readonly problems: readonly PartitionProblem[]
+export interface DescribedPartition
+  extends PartitionMetadata,
+    Pick<PartitionDescription, 'standbys' | 'problems' | 'tiers'> {
+  readonly replicaStates: PartitionDescription['replicas']
   readonly recordCount?: number | undefined
-  readonly tiers?: PartitionTiers
 }
 
 export interface TopicWithStatus extends TopicMetadata {

@@ -75,15 +75,9 @@ export function pathOf(expression: SyntaxNode): string[] {
   if (expression.column_names !== undefined) return [...expression.column_names]
   const [field] = fieldNamesOf(expression)
   const parent = field === undefined ? [] : pathOf(expression.lhs ?? expression.children![0]!)
-  return parent.length === 0
-    ? []
-    : [
-        ...parent,
-        ...field!
-          .replace(/^\$\.?|^\//, '')
-          .split(/[./[\]]+/)
-          .filter(Boolean),
-      ]
+  if (parent.length === 0) return []
+  const steps = field!.replace(/^\$\.?|^\//, '').split(/[./[\]]+/)
+  return [...parent, ...steps.filter(Boolean)]
 }
 
 function fieldNamesOf({ type, function_name, children, expr }: SyntaxNode): string[] {

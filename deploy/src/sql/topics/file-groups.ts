@@ -29,10 +29,9 @@ export async function groupFiles(engine: Engine, paths: readonly string[]): Prom
     const files = (JSON.parse(String(names)) as string[]).sort(byOrder)
     const fields = takeField((JSON.parse(String(elements)) as SchemaElement[]).values()).children
     if (fields.some(({ id }) => id === null)) throw queryFailed(`${files[0]} has columns without field ids`)
-    return { files, fields }
+    return { paths: files, fields }
   })
-  groups.sort((a, b) => byOrder(a.files[0]!, b.files[0]!))
-  return groups.map(({ files, fields }) => ({ paths: files, fields }))
+  return groups.sort((a, b) => byOrder(a.paths[0]!, b.paths[0]!))
 }
 
 /** @param elements in depth-first order. */

@@ -54,15 +54,9 @@ export async function openTableSource(data: string, context: ReadContext): Promi
         ],
         report: { topic, table: files.report, log: NO_LOG },
       }
-      return isReduced
-        ? await latestRows(context.engine, data, queries, {
-            gaps,
-            cutPartitions: [],
-            keyTypes: [],
-            lacksTombstones: false,
-            hasMovedKeys: false,
-          })
-        : data
+      if (!isReduced) return data
+      const history = { gaps, cutPartitions: [], keyTypes: [], lacksTombstones: false, hasMovedKeys: false }
+      return await latestRows(context.engine, data, queries, history)
     },
   }
 }

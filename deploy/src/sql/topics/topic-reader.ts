@@ -51,15 +51,11 @@ import { findHead, localFileOf, type TableFiles, TableSnapshot } from './table-s
 import type { ReadRequest, TopicData, TopicSource } from './topic-data.ts'
 import { aliasOf } from './topic-view.ts'
 
-interface UpsertBase {
+interface OpenTable {
   readonly checkpoint: Checkpoint
-  /** All its files must have been read. */
   readonly snapshot: TableSnapshot
   /** The log up to the tail's end. It shows which keys remain, if compaction has removed unread tombstones. */
   readonly logRanges: readonly PartitionOffsetRange[]
-}
-
-interface OpenTable extends UpsertBase {
   readonly tail: LogPart
   readonly gaps: readonly Gap[]
 }
@@ -290,9 +286,10 @@ class TopicReader {
 
 /**
  * Applies a log's records to an upsert table, or to an empty one, with the writer's rounds. New files are temporary.
- * The result includes the table's files. Errors: those of `readLog` and of the table's store.
+ * All files of the table must have been read, and the result includes them.
+ * Errors: those of `readLog` and of the table's store.
  */
-async function upsertLog(tail: LogPart, base: UpsertBase | null, context: LogContext): Promise<LogFiles> {
+async function upsertLog(tail: LogPart, base: OpenTable | null, context: LogContext): Promise<LogFiles> {
   const { directory, parallelism, skipCorrupt, reporter, signal, envelope = 'none' } = context
   const target = { location: { kind: 'directory', path: directory }, baseVersion: 0 } as const
   const { pool, bytes } = await planTasks(tail.name, tail.ranges, context)
