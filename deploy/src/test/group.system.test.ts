@@ -151,7 +151,8 @@ test('two members share the partitions, hand them over, and leave immediately', 
 })
 
 test('records that did not reach the reader of the output are redelivered', async () => {
-  await fill('cut', 1, 20_000)
+  // The output must exceed the buffers of the pipe.
+  await fill('cut', 1, 100_000)
   const args = ['--conditions=typescript-source', new URL('../main.ts', import.meta.url).pathname]
   const env = { ...process.env, STRATALOG_BOOTSTRAP: broker.bootstrap }
   const child = spawn(process.execPath, [...args, 'consume', 'cut', '--group', 'cut', '--quiet'], { env })
@@ -165,8 +166,8 @@ test('records that did not reach the reader of the output are redelivered', asyn
   const { members, partitions } = await json('group', 'describe', 'cut')
   assert.deepEqual(members, [], 'the member has left the group')
   const rest = await read('cut', '--group', 'cut')
-  assert.equal(rest.length, 20_000 - (partitions[0].committedOffset ?? 0))
-  assert.equal(rest.at(-1), '0:19999')
+  assert.equal(rest.length, 100_000 - (partitions[0].committedOffset ?? 0))
+  assert.equal(rest.at(-1), '0:99999')
 })
 
 test('groups are listed by state, as a table and as JSON', async () => {
