@@ -1,37 +1,30 @@
 /** Dialogs for users and ACLs. An `Action`'s `cliArgs` are the arguments of the equivalent CLI command. */
+
 import type { Acl } from '@stratalog/proto/http-api'
-import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, lossPreview, openConfirmation, type Preview } from './action.tsx'
+import { idlePreview, lossPreview, openAction, openConfirmation, type Preview, useField } from './action.tsx'
 
-/** @param user the user whose password to change; null to add a user. */
-export function openSetPassword(user: string | null): void {
-  openDialog(user === null ? 'Add a user' : `New password for ${user}`, () => <SetPassword existingUser={user} />)
-}
-
-function SetPassword({ existingUser }: { readonly existingUser: string | null }) {
-  const [nameText, setName] = useState('')
-  const name = existingUser ?? nameText.trim()
-  const parameters = { user: name, replace: existingUser !== null }
-  const [password, setPassword] = useState('')
-  const preview = async (): Promise<Preview> => {
-    if (name === '' || password === '') return { text: 'Needs a name and a password.', isSubmitDisabled: true }
-    await callApi('setPassword', { ...parameters, dryRun: true }, { password })
-    return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
-  }
-  return (
-    <Action
-      previewKey={`${name}\n${password}`}
-      preview={preview}
-      cliArgs={['user', 'add', [name || 'NAME'], existingUser !== null && '--replace']}
-      submitLabel={existingUser === null ? 'Add user' : 'Change password'}
-      onSubmit={() => callApi('setPassword', parameters, { password })}
-    >
-      {existingUser === null && <Field label="Name" value={nameText} onInput={setName} />}
-      <Field label="Password" type="password" value={password} onInput={setPassword} />
-    </Action>
-  )
+/** @param existingUser the user whose password to change; null to add a user. */
+export function openSetPassword(existingUser: string | null): void {
+  openAction(existingUser === null ? 'Add a user' : `New password for ${existingUser}`, () => {
+    const [nameText, nameField] = useField('Name', '')
+    const name = existingUser ?? nameText.trim()
+    const parameters = { user: name, replace: existingUser !== null }
+    const [password, passwordField, setPassword] = useField('Password', '', { type: 'password' })
+    const preview = async (): Promise<Preview> => {
+      if (name === '' || password === '') return idlePreview('Needs a name and a password.')
+      await callApi('setPassword', { ...parameters, dryRun: true }, { password })
+      return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
+    }
+    return {
+      previewKey: `${name}\n${password}`,
+      preview,
+      cliArgs: ['user', 'add', [name || 'NAME'], existingUser !== null && '--replace'],
+      submitLabel: existingUser === null ? 'Add user' : 'Change password',
+      onSubmit: () => callApi('setPassword', parameters, { password }),
+      fields: [existingUser === null && nameField, passwordField],
+    }
+  })
 }
 
 export function openRemoveUser(user: string): void {
@@ -63,65 +56,57 @@ export function userNameOf(text: string): string {
 }
 
 export function openAddAcl(): void {
-  openDialog('Allow or deny', AddAcl)
-}
-
-function AddAcl() {
-  const [userText, setUser] = useState('')
-  const [permission, setPermission] = useState<Acl['permission']>('allow')
-  const [role, setRole] = useState<Role>('write to the topic')
-  const [nameText, setName] = useState('')
-  const [user, name] = [userNameOf(userText), nameText.trim()]
-  const { type } = ROLES[role]
-  // The other operations of a role are also needed by other roles, so only the first is denied.
-  const operations = ROLES[role].operations.slice(0, permission === 'deny' ? 1 : undefined)
-  const isPrefix = name.endsWith('*') && name !== '*'
-  const resourceName = type === 'cluster' ? 'kafka-cluster' : isPrefix ? name.slice(0, -1) : name
-  const acls = operations.map(
-    (operation): Acl => ({
-      principal: `User:${user}`,
-      host: '*',
-      permission,
-      operation,
-      resourceType: type,
-      pattern: isPrefix ? 'prefixed' : 'literal',
-      resourceName,
-    }),
-  )
-  const preview = async (): Promise<Preview> => {
-    if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isSubmitDisabled: true }
-    const { warnings } = await callApi('createAcls', { dryRun: true }, { acls })
-    if (permission === 'deny' && type === 'cluster')
-      return lossPreview(`${user} can no longer administer the cluster.`, user)
-    const verb = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
-    return warnings.length > 0
-      ? { text: warnings.join(' '), tone: 'warn' }
-      : { text: `${user === '*' ? 'Any user' : user} ${verb} ${operations.join(', ')}.` }
-  }
-  const target = type === 'cluster' ? ['--cluster'] : [`--${type}`, resourceName || 'NAME', isPrefix && '--prefix']
-  return (
-    <Action
-      previewKey={JSON.stringify(acls)}
-      preview={preview}
-      cliArgs={[
+  openAction('Allow or deny', () => {
+    const [userText, userField] = useField('User', '', { hint: 'User name; * matches all users.' })
+    const [permission, permissionField] = useField<Acl['permission']>('Permission', 'allow', {
+      options: ['allow', 'deny'],
+    })
+    const [role, roleField] = useField<Role>('To', 'write to the topic', { options: Object.keys(ROLES) })
+    const [nameText, nameField] = useField('Name', '', { hint: 'A trailing * matches by prefix.' })
+    const [user, name] = [userNameOf(userText), nameText.trim()]
+    const { type } = ROLES[role]
+    // The other operations of a role are also needed by other roles, so only the first is denied.
+    const operations = ROLES[role].operations.slice(0, permission === 'deny' ? 1 : undefined)
+    const isPrefix = name.endsWith('*') && name !== '*'
+    const resourceName = type === 'cluster' ? 'kafka-cluster' : isPrefix ? name.slice(0, -1) : name
+    const acls = operations.map(
+      (operation): Acl => ({
+        principal: `User:${user}`,
+        host: '*',
+        permission,
+        operation,
+        resourceType: type,
+        pattern: isPrefix ? 'prefixed' : 'literal',
+        resourceName,
+      }),
+    )
+    const preview = async (): Promise<Preview> => {
+      if (user === '' || resourceName === '') return idlePreview('Needs a user and a name.')
+      const { warnings } = await callApi('createAcls', { dryRun: true }, { acls })
+      if (permission === 'deny' && type === 'cluster')
+        return lossPreview(`${user} can no longer administer the cluster.`, user)
+      const verb = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
+      return warnings.length > 0
+        ? { text: warnings.join(' '), tone: 'warn' }
+        : { text: `${user === '*' ? 'Any user' : user} ${verb} ${operations.join(', ')}.` }
+    }
+    const target = type === 'cluster' ? ['--cluster'] : [`--${type}`, resourceName || 'NAME', isPrefix && '--prefix']
+    return {
+      previewKey: JSON.stringify(acls),
+      preview,
+      cliArgs: [
         'acl',
         'add',
         `--${permission}`,
         user || 'USER',
         ...operations.flatMap((each) => ['--operation', each]),
         ...target,
-      ]}
-      submitLabel={permission === 'allow' ? 'Allow' : 'Deny'}
-      onSubmit={() => callApi('createAcls', {}, { acls })}
-    >
-      <Field label="User" value={userText} onInput={setUser} hint="User name; * matches all users." />
-      <Field label="Permission" value={permission} onInput={setPermission} options={['allow', 'deny']} />
-      <Field label="To" value={role} onInput={setRole} options={Object.keys(ROLES)} />
-      {type !== 'cluster' && (
-        <Field label="Name" value={nameText} onInput={setName} hint="A trailing * matches by prefix." />
-      )}
-    </Action>
-  )
+      ],
+      submitLabel: permission === 'allow' ? 'Allow' : 'Deny',
+      onSubmit: () => callApi('createAcls', {}, { acls }),
+      fields: [userField, permissionField, roleField, type !== 'cluster' && nameField],
+    }
+  })
 }
 
 export function openRemoveAcl(acl: Acl): void {

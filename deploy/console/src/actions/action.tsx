@@ -3,16 +3,19 @@
  * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
  * confirmed.
  */
+
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import type { CommandWords } from '../format/command-line.ts'
+import { counted } from '../format/numbers.ts'
 import { closeDialog, FormButtons, isSubmitting, openDialog } from '../frame/dialog.tsx'
 import { StatusMessage, type Tone } from '../parts/basics.tsx'
 import { Select, TextInput } from '../parts/controls.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
+import { Table, type TableProps } from '../parts/table.tsx'
 import { type ChangeError, ChangeFailure, toChangeError } from './change-failure.tsx'
 
 export interface Preview {
@@ -34,13 +37,26 @@ export function unknownSubjectsPreview(topic: string): Preview {
   return lossPreview('It is not known whether the topic has schemas, so the text is stored as typed.', topic)
 }
 
+/** The preview of a form that is incomplete, or that would change nothing. */
+export function idlePreview(text: string): Preview {
+  return { text, isSubmitDisabled: true }
+}
+
+/** The first rows of what would change, and the number of the others. */
+export function previewTable<Item>(table: TableProps<Item>, count: number, singular: string, plural?: string) {
+  return [
+    <Table {...table} items={table.items.slice(0, SHOWN_ROWS_MAX)} />,
+    count > SHOWN_ROWS_MAX && <p class="dim">and {counted(count - SHOWN_ROWS_MAX, singular, plural)}</p>,
+  ]
+}
+
 export function invalidInputPreview(text: string): Preview {
   return { text, tone: 'warn', isSubmitDisabled: true }
 }
 
 export interface ActionProps {
-  /** A key derived from the inputs; the preview is recomputed when it changes. */
-  readonly previewKey: string
+  /** A key derived from the inputs; the preview is recomputed when it changes. Default: derived from `cliArgs`. */
+  readonly previewKey?: string
   /** Computes the preview. If it throws a broker error, the dialog shows that error and disables the submit button. */
   readonly preview: () => Promise<Preview>
   /** The arguments of the equivalent CLI command; `false` entries are omitted. */
@@ -52,7 +68,7 @@ export interface ActionProps {
   /** Applies the change when the form is submitted. */
   readonly onSubmit: () => Promise<unknown>
   /** The `Field`s of the form. */
-  readonly children?: ComponentChildren
+  readonly fields?: ComponentChildren
   /** Checkboxes or radio buttons, which follow the fields. */
   readonly options?: ComponentChildren
 }
@@ -61,12 +77,14 @@ interface Confirmation extends Pick<ActionProps, 'cliArgs' | 'submitLabel' | 'on
   readonly preview: Preview | ActionProps['preview']
 }
 
+const SHOWN_ROWS_MAX = 6
 const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
 const PREVIEW_RETRY_MS = 3000
 
 export function Action(props: ActionProps) {
-  const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children, options } = props
+  const { preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, fields, options } = props
+  const previewKey = props.previewKey ?? JSON.stringify(cliArgs)
   const [{ key: previewedKey, outcome }, setPreview] = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ChangeError | null>(null)
@@ -95,7 +113,7 @@ export function Action(props: ActionProps) {
   }
   return (
     <form onSubmit={submit}>
-      {children && <div class="form">{children}</div>}
+      {fields && <div class="form">{fields}</div>}
       {options}
       <div role="status">
         {outcome instanceof ApiResponseError && <ErrorMessage error={outcome.error} />}
@@ -121,10 +139,15 @@ export function Action(props: ActionProps) {
   )
 }
 
+/** Opens a dialog with a form. `useForm` runs at each render, so it may call hooks. */
+export function openAction(title: string, useForm: () => ActionProps): void {
+  openDialog(title, () => <Action {...useForm()} />)
+}
+
 /** Opens a confirmation dialog that has no form fields. */
 export function openConfirmation(title: string, { preview, ...props }: Confirmation): void {
   const load = typeof preview === 'function' ? preview : async () => preview
-  openDialog(title, () => <Action previewKey="" preview={load} {...props} />)
+  openAction(title, () => ({ ...props, preview: load }))
 }
 
 interface PreviewResult {
@@ -159,26 +182,34 @@ function usePreview(
   return [result, setResult]
 }
 
-/** Label and input of a form, with a hint below. */
-export function Field<Value extends string = string>({
-  label,
-  value,
-  onInput,
-  hint,
-  type = 'text',
-  rows = 3,
-  options,
-}: {
-  readonly label: string
-  readonly value: Value
-  readonly onInput: (value: Value) => void
+interface FieldOptions {
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'number' | 'password' | 'multiline'
   /** The height of a multiline input. */
   readonly rows?: number
   /** The options of a select input. */
   readonly options?: readonly string[] | undefined
-}) {
+}
+
+interface FieldProps<Value> extends FieldOptions {
+  readonly label: string
+  readonly value: Value
+  readonly onInput: (value: Value) => void
+}
+
+/** A {@link Field} that holds its own value. */
+export function useField<Value extends string = string>(
+  label: string,
+  initial: NoInfer<Value | (() => Value)>,
+  options?: FieldOptions,
+) {
+  const [value, setValue] = useState<Value>(initial)
+  return [value, <Field label={label} value={value} onInput={setValue} {...options} />, setValue] as const
+}
+
+/** Label and input of a form, with a hint below. */
+export function Field<Value extends string = string>(props: FieldProps<Value>) {
+  const { label, value, onInput, hint, type = 'text', rows = 3, options } = props
   const onText = (text: string): void => onInput(text as Value)
   const id = `field-${label.toLowerCase().replace(/\W+/g, '-')}`
   return (

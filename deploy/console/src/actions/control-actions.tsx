@@ -2,14 +2,21 @@
  * The dialogs that change the rate limit and the bindings of a queue's consumer group. A binding is a filter on keys
  * and headers that selects the jobs which the group receives.
  */
+
 import { parseDuration } from '@stratalog/proto/duration'
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
-import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { counted } from '../format/numbers.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
-import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, invalidInputPreview, lossPreview, openConfirmation, type Preview } from './action.tsx'
+import {
+  idlePreview,
+  invalidInputPreview,
+  lossPreview,
+  openAction,
+  openConfirmation,
+  type Preview,
+  useField,
+} from './action.tsx'
 import { type QueueTarget, queueCliArgs } from './queue-actions.tsx'
 
 const PERIOD_MS_MAX = 86_400_000
@@ -31,80 +38,66 @@ function periodText(periodMs: number): string {
 }
 
 export function openRateLimit(target: QueueTarget, current: RateLimit | null): void {
-  openDialog(`Rate limit of ${target.group}`, () => <RateLimitForm target={target} current={current} />)
-}
-
-function RateLimitForm({ target, current }: { readonly target: QueueTarget; readonly current: RateLimit | null }) {
-  const { queue, group } = target
-  const [max, setMax] = useState(String(current?.max ?? ''))
-  const [period, setPeriod] = useState(periodText(current?.periodMs ?? 1000))
-  const periodMs = parseDuration(period.toLowerCase()) ?? 0
-  const rateLimit = max.trim() === '' ? null : { max: Number(max), periodMs }
-  const preview = async (): Promise<Preview> => {
-    if (rateLimit === null) return { text: 'No rate limit.', isSubmitDisabled: current === null }
-    if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1)
-      return invalidInputPreview('Deliveries must be an integer above 0.')
-    if (periodMs < 1) return invalidInputPreview('The period must be a duration, such as 1s or 5m.')
-    if (periodMs > PERIOD_MS_MAX) return invalidInputPreview('The period is at most 1d.')
-    return { text: rateLimitText(rateLimit) }
-  }
-  return (
-    <Action
-      previewKey={`${max} ${period}`}
-      preview={preview}
-      cliArgs={queueCliArgs('rate-limit', target, [
+  openAction(`Rate limit of ${target.group}`, () => {
+    const { queue, group } = target
+    const [max, maxField] = useField('Deliveries', String(current?.max ?? ''), { hint: 'Empty removes the limit.' })
+    const [period, periodField] = useField('Period', periodText(current?.periodMs ?? 1000), {
+      hint: 'Such as 1s, 5m or 1h.',
+    })
+    const periodMs = parseDuration(period.toLowerCase()) ?? 0
+    const rateLimit = max.trim() === '' ? null : { max: Number(max), periodMs }
+    const preview = async (): Promise<Preview> => {
+      if (rateLimit === null) return { text: 'No rate limit.', isSubmitDisabled: current === null }
+      if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1)
+        return invalidInputPreview('Deliveries must be an integer above 0.')
+      if (periodMs < 1) return invalidInputPreview('The period must be a duration, such as 1s or 5m.')
+      if (periodMs > PERIOD_MS_MAX) return invalidInputPreview('The period is at most 1d.')
+      return { text: rateLimitText(rateLimit) }
+    }
+    return {
+      previewKey: `${max} ${period}`,
+      preview,
+      cliArgs: queueCliArgs('rate-limit', target, [
         rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`,
-      ])}
-      submitLabel="Set rate limit"
-      onSubmit={() => callApi('alterQueue', { queue, group }, { rateLimit })}
-    >
-      <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
-      <Field label="Period" value={period} onInput={setPeriod} hint="Such as 1s, 5m or 1h." />
-    </Action>
-  )
+      ]),
+      submitLabel: 'Set rate limit',
+      onSubmit: () => callApi('alterQueue', { queue, group }, { rateLimit }),
+      fields: [maxField, periodField],
+    }
+  })
 }
 
 /** @param count the group's current number of bindings. */
 export function openAddBinding(target: QueueTarget, count: number): void {
-  openDialog(`Add a binding to ${target.group}`, () => <BindingForm target={target} isFirst={count === 0} />)
-}
-
-function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readonly isFirst: boolean }) {
-  const [key, setKey] = useState('')
-  const [headerText, setHeaderText] = useState('')
-  const pairs = headerText
-    .split(',')
-    .filter((pair) => pair.trim() !== '')
-    .map((pair): [string, string | null] => {
-      const [name = '', ...value] = pair.split('=')
-      return [name.trim(), value.length === 0 ? null : value.join('=').trim()]
+  openAction(`Add a binding to ${target.group}`, () => {
+    const [key, keyField] = useField('Key pattern', '', {
+      hint: 'orders.eu.* or orders.#: * is one word, # any number.',
     })
-  const binding = { ...(key === '' ? {} : { key }), headers: Object.fromEntries(pairs) }
-  const preview = async (): Promise<Preview> => {
-    if (key === '' && pairs.length === 0)
-      return { text: 'Enter a key pattern, headers, or both.', isSubmitDisabled: true }
-    if (pairs.some(([name]) => name === '')) return invalidInputPreview('Each header needs a name.')
-    if (Object.keys(binding.headers).length < pairs.length) return invalidInputPreview('A header is listed twice.')
-    if (!isFirst) return { text: 'The group also receives the jobs that match this binding.' }
-    return narrowingPreview('do not match', target)
-  }
-  return (
-    <Action
-      previewKey={`${key} ${headerText}`}
-      preview={preview}
-      cliArgs={queueCliArgs('bind', target, ...bindingCliArgs(binding))}
-      submitLabel="Add binding"
-      onSubmit={() => changeBindings(target, (bindings) => [...withoutBinding(bindings, binding), binding])}
-    >
-      <Field
-        label="Key pattern"
-        value={key}
-        onInput={setKey}
-        hint="orders.eu.* or orders.#: * is one word, # any number."
-      />
-      <Field label="Headers" value={headerText} onInput={setHeaderText} hint="Such as region=eu, tier=gold." />
-    </Action>
-  )
+    const [headerText, headerField] = useField('Headers', '', { hint: 'Such as region=eu, tier=gold.' })
+    const pairs = headerText
+      .split(',')
+      .filter((pair) => pair.trim() !== '')
+      .map((pair): [string, string | null] => {
+        const [name = '', ...value] = pair.split('=')
+        return [name.trim(), value.length === 0 ? null : value.join('=').trim()]
+      })
+    const binding = { ...(key === '' ? {} : { key }), headers: Object.fromEntries(pairs) }
+    const preview = async (): Promise<Preview> => {
+      if (key === '' && pairs.length === 0) return idlePreview('Enter a key pattern, headers, or both.')
+      if (pairs.some(([name]) => name === '')) return invalidInputPreview('Each header needs a name.')
+      if (Object.keys(binding.headers).length < pairs.length) return invalidInputPreview('A header is listed twice.')
+      if (count > 0) return { text: 'The group also receives the jobs that match this binding.' }
+      return narrowingPreview('do not match', target)
+    }
+    return {
+      previewKey: `${key} ${headerText}`,
+      preview,
+      cliArgs: queueCliArgs('bind', target, ...bindingCliArgs(binding)),
+      submitLabel: 'Add binding',
+      onSubmit: () => changeBindings(target, (bindings) => [...withoutBinding(bindings, binding), binding]),
+      fields: [keyField, headerField],
+    }
+  })
 }
 
 /** @param count the group's current number of bindings. */

@@ -1,4 +1,5 @@
 /** The dialogs that change a key, on the condition that it is still as it was shown when they were opened. */
+
 import type { AppendKeyParameters } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
@@ -6,18 +7,51 @@ import { FORMATS, type Format, type KeyTarget, keyParameters, type TaggedRecord 
 import { requestLine } from '../api/operations.ts'
 import { useEncodedParts } from '../api/registry.ts'
 import type { CommandWords } from '../format/command-line.ts'
-import { openDialog } from '../frame/dialog.tsx'
 import { withLineEndsOf } from '../records/new-record.ts'
-import { Action, Field, openConfirmation, type Preview, unknownSubjectsPreview } from './action.tsx'
+import { Field, openAction, openConfirmation, type Preview, unknownSubjectsPreview, useField } from './action.tsx'
 
 type ValueSchema = Pick<AppendKeyParameters, 'valueSubject' | 'valueMessage'>
 
 const NOT_JSON: Preview = { text: 'The value must be JSON to be encoded.', tone: 'bad', isSubmitDisabled: true }
 
 export function openUpdateKey(target: KeyTarget, current: TaggedRecord | null): void {
-  openDialog(current === null ? 'Create the key' : 'Update the key', () => (
-    <UpdateKey target={target} current={current} />
-  ))
+  openAction(current === null ? 'Create the key' : 'Update the key', () => {
+    const stored = current?.value ?? current?.valueBase64 ?? ''
+    const [typed, typedField] = useField('Value', stored, { type: 'multiline', rows: 8 })
+    const value = withLineEndsOf(stored, typed)
+    const encodedParts = useEncodedParts(target.topic)
+    const [chosenFormat, setFormat] = useState(current && formatOf(current))
+    const format = chosenFormat ?? (encodedParts?.includes('value') ? 'schema' : 'text')
+    const isFormatKnown = chosenFormat !== null || encodedParts !== null
+    const valueSubject = `${target.topic}-value`
+    const message = current?.valueMessage
+    const schema = format === 'schema' ? { valueSubject, ...(message !== undefined && { valueMessage: message }) } : {}
+    const record =
+      format === 'schema' ? jsonRecord(value) : JSON.stringify(format === 'text' ? { value } : { valueBase64: value })
+    const preview: Preview = {
+      text: `Appends a record without headers ${conditionText(current)}.`,
+      tone: current?.headers === undefined ? null : 'warn',
+    }
+    return {
+      previewKey: `${record === null} ${isFormatKnown}`,
+      preview: async () =>
+        record === null ? NOT_JSON : isFormatKnown ? preview : unknownSubjectsPreview(target.topic),
+      cliArgs: [...cliArgs('append', target, current), '--format', 'jsonl', ...schemaArgs(schema)],
+      cliInput: record ?? 'RECORD',
+      submitLabel: 'Save',
+      onSubmit: () => append(target, current, record!, schema),
+      fields: [
+        typedField,
+        <Field
+          label="Format"
+          value={format}
+          onInput={setFormat}
+          options={FORMATS}
+          hint={format === 'schema' && `JSON, encoded with the latest version of ${valueSubject}.`}
+        />,
+      ],
+    }
+  })
 }
 
 export function openDeleteKey(target: KeyTarget, current: TaggedRecord): void {
@@ -28,46 +62,6 @@ export function openDeleteKey(target: KeyTarget, current: TaggedRecord): void {
     submitLabel: 'Delete',
     onSubmit: () => append(target, current, '{"value":null}'),
   })
-}
-
-function UpdateKey({ target, current }: { readonly target: KeyTarget; readonly current: TaggedRecord | null }) {
-  const stored = current?.value ?? current?.valueBase64 ?? ''
-  const [typed, setValue] = useState(stored)
-  const value = withLineEndsOf(stored, typed)
-  const encodedParts = useEncodedParts(target.topic)
-  const [chosenFormat, setFormat] = useState(current && formatOf(current))
-  const format = chosenFormat ?? (encodedParts?.includes('value') ? 'schema' : 'text')
-  const isFormatKnown = chosenFormat !== null || encodedParts !== null
-  const valueSubject = `${target.topic}-value`
-  const message = current?.valueMessage
-  const schema = format === 'schema' ? { valueSubject, ...(message !== undefined && { valueMessage: message }) } : {}
-  const record =
-    format === 'schema' ? jsonRecord(value) : JSON.stringify(format === 'text' ? { value } : { valueBase64: value })
-  const preview: Preview = {
-    text: `Appends a record without headers ${conditionText(current)}.`,
-    tone: current?.headers === undefined ? null : 'warn',
-  }
-  return (
-    <Action
-      previewKey={`${record === null} ${isFormatKnown}`}
-      preview={async () =>
-        record === null ? NOT_JSON : isFormatKnown ? preview : unknownSubjectsPreview(target.topic)
-      }
-      cliArgs={[...cliArgs('append', target, current), '--format', 'jsonl', ...schemaArgs(schema)]}
-      cliInput={record ?? 'RECORD'}
-      submitLabel="Save"
-      onSubmit={() => append(target, current, record!, schema)}
-    >
-      <Field label="Value" type="multiline" rows={8} value={typed} onInput={setValue} />
-      <Field
-        label="Format"
-        value={format}
-        onInput={setFormat}
-        options={FORMATS}
-        hint={format === 'schema' && `JSON, encoded with the latest version of ${valueSubject}.`}
-      />
-    </Action>
-  )
 }
 
 function formatOf(record: TaggedRecord | null): Format {

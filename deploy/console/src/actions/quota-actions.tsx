@@ -1,11 +1,11 @@
 /** Dialogs that set and remove quotas. */
+
 import type { Quota } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { entityOptions, parseQuotaValue, quotaOwner, quotaUnit, quotaValue } from '../format/quotas.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
-import { openDialog } from '../frame/dialog.tsx'
-import { Action, Field, openConfirmation, type Preview } from './action.tsx'
+import { Field, idlePreview, openAction, openConfirmation, type Preview, useField } from './action.tsx'
 
 const CLIENT_KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate']
 const ADDRESS_KEYS = ['connection_creation_rate']
@@ -21,54 +21,51 @@ type EntityKind = keyof typeof ENTITY_FIELDS
 
 /** @param existing the quota whose value to change; null to choose the entity and the quota. */
 export function openSetQuota(existing: Quota | null): void {
-  openDialog(existing === null ? 'Set a quota' : `Change ${existing.key}`, () => <SetQuota existing={existing} />)
-}
-
-function SetQuota({ existing }: { readonly existing: Quota | null }) {
-  const [kind, setKind] = useState<EntityKind>('user')
-  const [names, setNames] = useState({ user: '', clientId: '', address: '' })
-  const [chosenKey, setChosenKey] = useState('')
-  const [valueText, setValueText] = useState(existing === null ? '' : editableValue(existing))
-  const fields = ENTITY_FIELDS[kind]
-  const keys = kind === 'IP address' ? ADDRESS_KEYS : CLIENT_KEYS
-  const key = existing?.key ?? (keys.includes(chosenKey) ? chosenKey : keys[0]!)
-  const entity = existing ?? Object.fromEntries(fields.map((field) => [field, names[field] || null]))
-  const quota: Quota = { ...entity, key, value: parseQuotaValue(key, valueText) }
-  const preview = async (): Promise<Preview> => {
-    // A null value in the request would remove the quota.
-    if (quota.value === null) {
-      const example = quotaUnit(key) === null ? '20' : '10 MiB'
-      return { text: `Per second must be a number, such as ${example}.`, isSubmitDisabled: true }
+  openAction(existing === null ? 'Set a quota' : `Change ${existing.key}`, () => {
+    const [kind, kindField] = useField<EntityKind>('Applies to', 'user', { options: Object.keys(ENTITY_FIELDS) })
+    const [names, setNames] = useState({ user: '', clientId: '', address: '' })
+    const [chosenKey, setChosenKey] = useState('')
+    const [valueText, valueField] = useField('Per second', existing === null ? '' : editableValue(existing))
+    const fields = ENTITY_FIELDS[kind]
+    const keys = kind === 'IP address' ? ADDRESS_KEYS : CLIENT_KEYS
+    const key = existing?.key ?? (keys.includes(chosenKey) ? chosenKey : keys[0]!)
+    const entity = existing ?? Object.fromEntries(fields.map((field) => [field, names[field] || null]))
+    const quota: Quota = { ...entity, key, value: parseQuotaValue(key, valueText) }
+    const preview = async (): Promise<Preview> => {
+      // A null value in the request would remove the quota.
+      if (quota.value === null) {
+        const example = quotaUnit(key) === null ? '20' : '10 MiB'
+        return idlePreview(`Per second must be a number, such as ${example}.`)
+      }
+      await callApi('changeQuotas', { dryRun: true }, { quotas: [quota] })
+      return { text: `Each broker limits ${quotaOwner(quota)} to ${quotaValue(quota)} per second.` }
     }
-    await callApi('changeQuotas', { dryRun: true }, { quotas: [quota] })
-    return { text: `Each broker limits ${quotaOwner(quota)} to ${quotaValue(quota)} per second.` }
-  }
-  return (
-    <Action
-      previewKey={JSON.stringify(quota)}
-      preview={preview}
-      cliArgs={['quota', 'set', ...entityOptions(quota), `--${key.replaceAll('_', '-')}`, quota.value ?? 'VALUE']}
-      submitLabel="Set quota"
-      onSubmit={() => callApi('changeQuotas', {}, { quotas: [quota] })}
-    >
-      {existing === null && (
-        <>
-          <Field label="Applies to" value={kind} onInput={setKind} options={Object.keys(ENTITY_FIELDS)} />
-          {fields.map((field) => (
-            <Field
-              key={field}
-              label={FIELD_LABELS[field]}
-              value={names[field]}
-              onInput={(name) => setNames({ ...names, [field]: name })}
-              hint="Empty: the default for those without their own quota."
-            />
-          ))}
-          <Field label="Limit" value={key} onInput={setChosenKey} options={keys} />
-        </>
-      )}
-      <Field label="Per second" value={valueText} onInput={setValueText} />
-    </Action>
-  )
+    return {
+      previewKey: JSON.stringify(quota),
+      preview,
+      cliArgs: ['quota', 'set', ...entityOptions(quota), `--${key.replaceAll('_', '-')}`, quota.value ?? 'VALUE'],
+      submitLabel: 'Set quota',
+      onSubmit: () => callApi('changeQuotas', {}, { quotas: [quota] }),
+      fields: [
+        existing === null && (
+          <>
+            {kindField}
+            {fields.map((field) => (
+              <Field
+                key={field}
+                label={FIELD_LABELS[field]}
+                value={names[field]}
+                onInput={(name) => setNames({ ...names, [field]: name })}
+                hint="Empty: the default for those without their own quota."
+              />
+            ))}
+            <Field label="Limit" value={key} onInput={setChosenKey} options={keys} />
+          </>
+        ),
+        valueField,
+      ],
+    }
+  })
 }
 
 function editableValue({ key, value }: Quota): string {

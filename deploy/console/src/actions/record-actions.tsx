@@ -1,4 +1,5 @@
 /** The dialog that produces one record. */
+
 import type { Topic, WriteAnswer } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
@@ -8,18 +9,20 @@ import { mayDoOnTopic, usesExternalRegistry } from '../api/session.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
 import { Checkbox } from '../parts/controls.tsx'
 import { newRecordText, parseNewRecord, type RecordSubjects, type TextRecord } from '../records/new-record.ts'
-import { Action, Field, lossPreview, type Preview, unknownSubjectsPreview } from './action.tsx'
+import { Action, lossPreview, type Preview, unknownSubjectsPreview, useField } from './action.tsx'
 
 const PARTS = ['key', 'value'] as const
 const AUTOMATIC = 'automatic'
 
 export function ProduceRecord({ topic }: { readonly topic: Topic }) {
   const { name, partitionCount } = topic
-  const [key, setKey] = useState('')
-  const [value, setValue] = useState('')
+  const [key, keyField] = useField('Key', '', { hint: 'Empty: no key.' })
+  const [value, valueField] = useField('Value', '', { type: 'multiline' })
   const [isTombstone, setIsTombstone] = useState(false)
-  const [headers, setHeaders] = useState('')
-  const [partition, setPartition] = useState(AUTOMATIC)
+  const [headers, headersField] = useField('Headers', '', { type: 'multiline', hint: 'One NAME=VALUE per line.' })
+  const [partition, partitionField] = useField('Partition', AUTOMATIC, {
+    options: [AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))],
+  })
   const record = parseNewRecord({
     key,
     value: isTombstone ? null : value,
@@ -62,17 +65,8 @@ export function ProduceRecord({ topic }: { readonly topic: Topic }) {
         checkboxes,
         <Checkbox label="Tombstone (null value)" isChecked={isTombstone} onChange={setIsTombstone} />,
       ]}
-    >
-      <Field label="Key" value={key} onInput={setKey} hint="Empty: no key." />
-      {!isTombstone && <Field label="Value" type="multiline" value={value} onInput={setValue} />}
-      <Field label="Headers" type="multiline" value={headers} onInput={setHeaders} hint="One NAME=VALUE per line." />
-      <Field
-        label="Partition"
-        value={partition}
-        onInput={setPartition}
-        options={[AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))]}
-      />
-    </Action>
+      fields={[keyField, !isTombstone && valueField, headersField, partitionField]}
+    />
   )
 }
 

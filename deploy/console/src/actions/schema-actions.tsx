@@ -1,12 +1,11 @@
 /** The dialogs that register and delete schemas, and that change a compatibility level. */
+
 import { indentedJson } from '@stratalog/proto/json-text'
-import { useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { callRegistry, configPath, type Schema, type SchemaReference, subjectPath } from '../api/registry.ts'
-import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl } from '../frame/router.ts'
 import { Warnings } from '../parts/basics.tsx'
-import { Action, Field, lossPreview, openConfirmation, type Preview } from './action.tsx'
+import { idlePreview, lossPreview, openAction, openConfirmation, type Preview, useField } from './action.tsx'
 
 const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON']
 const DEFAULT_LEVEL = 'registry default'
@@ -21,36 +20,38 @@ const LEVEL_EFFECTS: Readonly<Record<string, string>> = {
 }
 
 /** @param base the schema with which the form starts; null for an empty form. */
-export function openRegisterSchema(subject: string, base: Schema | null): void {
-  openDialog('Register a schema', () => <RegisterSchema initialSubject={subject} base={base} />)
-}
-
-function RegisterSchema({ initialSubject, base }: { readonly initialSubject: string; readonly base: Schema | null }) {
-  const [subjectText, setSubject] = useState(initialSubject)
-  const subject = subjectText.trim()
-  const [schemaType, setSchemaType] = useState(base?.schemaType ?? 'AVRO')
-  const [schema, setSchema] = useState(() =>
-    schemaType === 'PROTOBUF' ? base!.schema : indentedJson(base?.schema ?? ''),
-  )
-  const [referenceLines, setReferenceLines] = useState((base?.references ?? []).map(referenceText).join('\n'))
-  const lines = referenceLines.split('\n').filter((line) => line.trim() !== '')
-  const references = lines.flatMap((line) => parseReference(line) ?? [])
-  const body = { schemaType, schema, references }
-  const preview = async (): Promise<Preview> => {
-    if (subject === '' || schema.trim() === '') return { text: 'Enter a subject and a schema.', isSubmitDisabled: true }
-    if (references.length === lines.length) return await previewRegistration(subject, body)
-    return { text: 'Each reference must be NAME=SUBJECT:VERSION.', tone: 'bad', isSubmitDisabled: true }
-  }
-  const register = async (): Promise<void> => {
-    const { version } = await callRegistry<{ version?: number }>('POST', `${subjectPath(subject)}/versions`, body)
-    navigate(pageUrl(['registry', subject], { version }))
-  }
-  const referenceArgs = references.flatMap((reference) => ['--reference', referenceText(reference)])
-  return (
-    <Action
-      previewKey={JSON.stringify([subject, schemaType, schema, referenceLines])}
-      preview={preview}
-      cliArgs={[
+export function openRegisterSchema(initialSubject: string, base: Schema | null): void {
+  openAction('Register a schema', () => {
+    const [subjectText, subjectField] = useField('Subject', initialSubject, { hint: 'TOPIC-value or TOPIC-key.' })
+    const subject = subjectText.trim()
+    const [schemaType, schemaTypeField] = useField('Type', base?.schemaType ?? 'AVRO', { options: SCHEMA_TYPES })
+    const [schema, schemaField] = useField(
+      'Schema',
+      () => (schemaType === 'PROTOBUF' ? base!.schema : indentedJson(base?.schema ?? '')),
+      { type: 'multiline', rows: 12 },
+    )
+    const [referenceLines, referenceLinesField] = useField(
+      'References',
+      (base?.references ?? []).map(referenceText).join('\n'),
+      { type: 'multiline', hint: 'One NAME=SUBJECT:VERSION per line.' },
+    )
+    const lines = referenceLines.split('\n').filter((line) => line.trim() !== '')
+    const references = lines.flatMap((line) => parseReference(line) ?? [])
+    const body = { schemaType, schema, references }
+    const preview = async (): Promise<Preview> => {
+      if (subject === '' || schema.trim() === '') return idlePreview('Enter a subject and a schema.')
+      if (references.length === lines.length) return await previewRegistration(subject, body)
+      return { text: 'Each reference must be NAME=SUBJECT:VERSION.', tone: 'bad', isSubmitDisabled: true }
+    }
+    const register = async (): Promise<void> => {
+      const { version } = await callRegistry<{ version?: number }>('POST', `${subjectPath(subject)}/versions`, body)
+      navigate(pageUrl(['registry', subject], { version }))
+    }
+    const referenceArgs = references.flatMap((reference) => ['--reference', referenceText(reference)])
+    return {
+      previewKey: JSON.stringify([subject, schemaType, schema, referenceLines]),
+      preview,
+      cliArgs: [
         'schema',
         'register',
         subject || 'SUBJECT',
@@ -58,22 +59,12 @@ function RegisterSchema({ initialSubject, base }: { readonly initialSubject: str
         '--type',
         schemaType.toLowerCase(),
         ...referenceArgs,
-      ]}
-      submitLabel="Register"
-      onSubmit={register}
-    >
-      <Field label="Subject" value={subjectText} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
-      <Field label="Type" value={schemaType} onInput={setSchemaType} options={SCHEMA_TYPES} />
-      <Field label="Schema" type="multiline" rows={12} value={schema} onInput={setSchema} />
-      <Field
-        label="References"
-        type="multiline"
-        value={referenceLines}
-        onInput={setReferenceLines}
-        hint="One NAME=SUBJECT:VERSION per line."
-      />
-    </Action>
-  )
+      ],
+      submitLabel: 'Register',
+      onSubmit: register,
+      fields: [subjectField, schemaTypeField, schemaField, referenceLinesField],
+    }
+  })
 }
 
 async function previewRegistration(subject: string, schema: Schema): Promise<Preview> {
@@ -96,30 +87,23 @@ function parseReference(line: string): SchemaReference | null {
 /** @param subject null for the registry's default. */
 export function openSetCompatibility(subject: string | null, initialLevel: string): void {
   const title = subject === null ? 'Change the default compatibility' : `Change the compatibility of ${subject}`
-  openDialog(title, () => {
-    const [level, setLevel] = useState(initialLevel)
+  openAction(title, () => {
+    const [level, levelField] = useField('Level', initialLevel, {
+      options: [...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])],
+    })
     const isDefault = level === DEFAULT_LEVEL
     const text = LEVEL_EFFECTS[level] ?? "The subject uses the registry's default level."
     const apply = (): Promise<unknown> =>
       isDefault
         ? callRegistry('DELETE', configPath(subject)).catch(ignoreNotFound)
         : callRegistry('PUT', configPath(subject), { compatibility: level })
-    return (
-      <Action
-        previewKey={level}
-        preview={async () => ({ text, tone: level === 'NONE' ? 'warn' : null })}
-        cliArgs={['schema', 'compatibility', subject ?? false, ...(isDefault ? ['--unset'] : ['--set', level])]}
-        submitLabel="Change"
-        onSubmit={apply}
-      >
-        <Field
-          label="Level"
-          value={level}
-          onInput={setLevel}
-          options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
-        />
-      </Action>
-    )
+    return {
+      preview: async () => ({ text, tone: level === 'NONE' ? 'warn' : null }),
+      cliArgs: ['schema', 'compatibility', subject ?? false, ...(isDefault ? ['--unset'] : ['--set', level])],
+      submitLabel: 'Change',
+      onSubmit: apply,
+      fields: levelField,
+    }
   })
 }
 
