@@ -10,7 +10,7 @@ export function openSetPassword(existingUser: string | null): void {
     const [nameText, nameField] = useField('Name', '')
     const name = existingUser ?? nameText.trim()
     const parameters = { user: name, replace: existingUser !== null }
-    const [password, passwordField, setPassword] = useField('Password', '', { type: 'password' })
+    const [password, passwordField] = useField('Password', '', { type: 'password' })
     const preview = async (): Promise<Preview> => {
       if (name === '' || password === '') return idlePreview('Needs a name and a password.')
       await callApi('setPassword', { ...parameters, dryRun: true }, { password })

@@ -1,10 +1,10 @@
 /** The cluster state, fetched with one request and shared by most pages. */
+
 import type { Cluster } from '@stratalog/proto/http-api'
-import { callApi } from './client.ts'
-import { type Source, useSource } from './source.ts'
+import { type Source, useApi } from './source.ts'
 
 export function useCluster(): Source<Cluster> {
-  return useSource('cluster', () => callApi('describeCluster', {}))
+  return useApi('describeCluster', {})
 }
 
 /** The address of the broker that serves the console, for CLI commands; null if unknown or the CLI's default. */

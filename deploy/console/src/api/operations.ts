@@ -1,37 +1,21 @@
 /** The console's API requests by OpenAPI operation id, with their parameter and response types. */
-import type {
-  AccessOperations,
-  BalanceOperations,
-  BucketOperations,
-  ClusterOperations,
-  ControlsOperations,
-  DelayedOperations,
-  GroupsOperations,
-  JobsOperations,
-  KeysOperations,
-  QueuesOperations,
-  RecordsOperations,
-  SitesOperations,
-  TablesOperations,
-  TopicsOperations,
-  TransactionsOperations,
-} from '@stratalog/proto/http-api'
+import type * as Api from '@stratalog/proto/http-api'
 
-type AllOperations = AccessOperations &
-  BalanceOperations &
-  BucketOperations &
-  ClusterOperations &
-  ControlsOperations &
-  DelayedOperations &
-  GroupsOperations &
-  JobsOperations &
-  KeysOperations &
-  QueuesOperations &
-  RecordsOperations &
-  SitesOperations &
-  TablesOperations &
-  TopicsOperations &
-  TransactionsOperations
+type AllOperations = Api.AccessOperations &
+  Api.BalanceOperations &
+  Api.BucketOperations &
+  Api.ClusterOperations &
+  Api.ControlsOperations &
+  Api.DelayedOperations &
+  Api.GroupsOperations &
+  Api.JobsOperations &
+  Api.KeysOperations &
+  Api.QueuesOperations &
+  Api.RecordsOperations &
+  Api.SitesOperations &
+  Api.TablesOperations &
+  Api.TopicsOperations &
+  Api.TransactionsOperations
 
 export const ROUTES = {
   describeSession: 'GET /v1/session',

@@ -9,8 +9,9 @@
 import { computed, type ReadonlySignal, signal } from '@preact/signals'
 import type { ApiError } from '@stratalog/proto/http-api'
 import { useEffect } from 'preact/hooks'
-import { ApiResponseError, UnreachableError } from './client.ts'
+import { ApiResponseError, callApi, UnreachableError } from './client.ts'
 import { outage } from './connection.ts'
+import type { OperationId, Parameters, ResponseBody } from './operations.ts'
 import { withoutRates } from './without-rates.ts'
 
 /** Number of unused sources to cache for back navigation. */
@@ -136,6 +137,15 @@ export function useSource<Data>(
     }
   }, [source])
   return source
+}
+
+/** Like {@link useSource}, for one operation of the API. Equal requests share a source, unless their intervals differ. */
+export function useApi<Id extends OperationId>(
+  id: Id,
+  parameters: Parameters<Id>,
+  interval?: Interval<ResponseBody<Id>>,
+): Source<ResponseBody<Id>> {
+  return useSource(JSON.stringify([id, parameters, interval]), () => callApi(id, parameters), interval)
 }
 
 /** Refreshes all sources on the page, after a change or when the broker is reachable again. */

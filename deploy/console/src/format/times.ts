@@ -59,6 +59,11 @@ export function dateTime(ms: number, zone: Zone): string {
   return ms > LATEST_MS ? `${ms} ms` : shifted(ms, zone).toISOString().slice(0, 23).replace('T', ' ')
 }
 
+/** Formats a tooltip with the full timestamp in both zones. */
+export function bothZonesText(ms: number): string {
+  return `${dateTime(ms, 'UTC')} UTC\n${dateTime(ms, 'local')} local time`
+}
+
 /**
  * Parses a relative time (`2 h ago`, `12m`), a time of day (`03:07`), a date, or a date and time (`2027-01-14 03:07`).
  *

@@ -2,7 +2,6 @@
 import type { Signal } from '@preact/signals'
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Cluster } from '@stratalog/proto/http-api'
-import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { applyAtOnce } from '../actions/change-failure.tsx'
 import { ApiResponseError, callApi } from '../api/client.ts'
@@ -30,7 +29,7 @@ export function Frame() {
         Skip to the page
       </a>
       {currentSession === null || currentSession.mustLogIn ? (
-        <AnonymousLayout>{currentSession !== null && <Login />}</AnonymousLayout>
+        <AnonymousLayout />
       ) : (
         <>
           <MainLayout />
@@ -42,7 +41,7 @@ export function Frame() {
 }
 
 /** The layout before the user is known. */
-function AnonymousLayout({ children }: { readonly children: ComponentChildren }) {
+function AnonymousLayout() {
   return (
     <>
       <header class="bar">
@@ -51,7 +50,7 @@ function AnonymousLayout({ children }: { readonly children: ComponentChildren })
       <OutageNotice cluster={null} />
       <main id="main">
         {sessionError.value !== null && <ErrorMessage error={sessionError.value} />}
-        {children}
+        {session.value !== null && <Login />}
       </main>
     </>
   )

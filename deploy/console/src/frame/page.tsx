@@ -20,36 +20,22 @@ export function Page({ path }: { readonly path: readonly string[] }) {
     case 'groups':
       return item === undefined ? <Groups /> : <GroupPage key={item} group={item} />
     case 'queues':
-      return (
-        <LazyQueues>
-          {({ Queues, QueuePage }) =>
-            item === undefined ? <Queues /> : <QueuePage key={item} queue={item} tab={tab} />
-          }
-        </LazyQueues>
-      )
+      if (item === undefined) return <LazyQueues name="Queues" />
+      return <LazyQueues name="QueuePage" key={item} queue={item} tab={tab} />
     case 'tables':
-      return (
-        <LazyTables>
-          {({ Tables, TablePage }) => (item === undefined ? <Tables /> : <TablePage key={item} topic={item} />)}
-        </LazyTables>
-      )
+      return item === undefined ? <LazyTables name="Tables" /> : <LazyTables name="TablePage" key={item} topic={item} />
     case 'registry': {
       const schemaKey = route.value.query.get('id')
-      return (
-        <LazySchemas>
-          {({ Subjects, SubjectPage, SchemaPage }) => {
-            if (item !== undefined) return <SubjectPage key={item} subject={item} />
-            return schemaKey === null ? <Subjects /> : <SchemaPage schemaKey={schemaKey} />
-          }}
-        </LazySchemas>
-      )
+      if (item !== undefined) return <LazySchemas name="SubjectPage" key={item} subject={item} />
+      if (schemaKey === null) return <LazySchemas name="Subjects" />
+      return <LazySchemas name="SchemaPage" schemaKey={schemaKey} />
     }
     case 'transactions':
-      return <Lazy>{({ Transactions }) => <Transactions selectedName={item ?? null} />}</Lazy>
+      return <Lazy name="Transactions" selectedName={item ?? null} />
     case 'brokers':
       return <Brokers brokerId={item === undefined ? null : Number(item)} />
     case 'access':
-      return <Lazy>{({ AccessPage }) => <AccessPage />}</Lazy>
+      return <Lazy name="AccessPage" />
     default:
       return (
         <>

@@ -1,12 +1,12 @@
 /** The access page: ACLs, users, quotas, and a permission check. */
+
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword, userNameOf } from '../actions/access-actions.tsx'
 import { openRemoveQuota, openSetQuota } from '../actions/quota-actions.tsx'
-import { callApi } from '../api/client.ts'
 import type { Parameters } from '../api/operations.ts'
 import { mayDo } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { quotaOwner, quotaValue } from '../format/quotas.ts'
 import { PageHead, SectionHead } from '../parts/basics.tsx'
 import { Button, ItemButton, QuietButton, Select, ShortInput } from '../parts/controls.tsx'
@@ -42,9 +42,9 @@ const QUOTA_COLUMNS: readonly TableColumn<Quota>[] = [
 ]
 
 export function AccessPage() {
-  const acls = useSource('acls', () => callApi('listAcls', {}), 15_000)
-  const users = useSource('users', () => callApi('listUsers', {}), 15_000)
-  const quotas = useSource('quotas', () => callApi('listQuotas', {}), 15_000)
+  const acls = useApi('listAcls', {}, 15_000)
+  const users = useApi('listUsers', {}, 15_000)
+  const quotas = useApi('listQuotas', {}, 15_000)
   return (
     <>
       <PageHead title="Access">
@@ -81,7 +81,7 @@ function AccessCheck() {
   const [, operation, resourceType] = CHECKS[checkIndex]!
   const isCluster = resourceType === 'cluster'
   const [host, setHost] = useState('')
-  const acls = useSource('acls', () => callApi('listAcls', {}), 15_000).data.value?.acls
+  const acls = useApi('listAcls', {}, 15_000).data.value?.acls
   const needsHost = acls?.some((acl) => acl.host !== '*') ?? true
   const isComplete = user !== '' && (isCluster || name !== '') && (host !== '' || !needsHost)
   return (
@@ -113,7 +113,7 @@ function AccessCheck() {
 }
 
 function CheckResult(request: Parameters<'checkAccess'>) {
-  const source = useSource(`access ${JSON.stringify(request)}`, () => callApi('checkAccess', request))
+  const source = useApi('checkAccess', request)
   const result = source.data.value
   if (result === null) return <>{source.error.value?.message}</>
   const { isAllowed, by, isEnforced } = result

@@ -1,4 +1,5 @@
 /** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
+
 import type { Balance, Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
 import { openBalanceDialog } from '../actions/balance-actions.tsx'
 import { openCancelDecommission, openDecommission, openDrain, openUndrain } from '../actions/broker-actions.tsx'
@@ -6,7 +7,7 @@ import { applyAtOnce } from '../actions/change-failure.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayDo } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, shortBytes } from '../format/numbers.ts'
 import { LazySites } from '../frame/lazy.tsx'
 import { brokerPageUrl, pageUrl } from '../frame/router.ts'
@@ -15,9 +16,8 @@ import { Button } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { column, ReplicaTable, type TableColumn } from '../parts/table.tsx'
-import { LatencyPlot } from '../plots/latency-plot.tsx'
 import { hasValues } from '../plots/scale.ts'
-import { TimePlot, type TimePlotProps, useHistory } from '../plots/time-plot.tsx'
+import { LatencyPlot, TimePlot, type TimePlotProps, useHistory } from '../plots/time-plot.tsx'
 import { BrokerTable } from './broker-table.tsx'
 import { toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
@@ -31,7 +31,7 @@ const STATE_TEXTS: Readonly<Record<Balance['state'], string>> = {
 
 export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   const cluster = useCluster()
-  const quorum = useSource('quorum', () => callApi('describeQuorum', {}))
+  const quorum = useApi('describeQuorum', {})
   const data = cluster.data.value
   const chosen = data?.brokers.find((broker) => broker.brokerId === brokerId)
   return (
@@ -46,7 +46,7 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
         <p class="empty">There is no broker {brokerId}.</p>
       )}
       {chosen !== undefined && <BrokerPanel broker={chosen} problems={data?.problems ?? []} />}
-      {data?.brokers.some(({ site }) => site) && <LazySites>{({ SitesSection }) => <SitesSection />}</LazySites>}
+      {data?.brokers.some(({ site }) => site) && <LazySites name="SitesSection" />}
       {data !== null && data.brokers.length > 1 && <BalanceSection />}
       <SectionHead title="Metadata quorum" />
       <p class="sum">
@@ -149,7 +149,7 @@ function quorumRole({ role, isLive }: Replica, leaderEpoch: number): string {
 
 /** Shows the state of replica balancing, with buttons to start, pause and resume it. */
 function BalanceSection() {
-  const source = useSource('balance', () => callApi('describeBalance', {}))
+  const source = useApi('describeBalance', {})
   return (
     <>
       <SectionHead title="Balance" />

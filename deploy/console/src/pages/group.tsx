@@ -1,10 +1,10 @@
 /** The page of a consumer group. It shows the members, their partitions, and any partitions that are stuck. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets, openSkip } from '../actions/group-actions.tsx'
-import { callApi } from '../api/client.ts'
 import { allowsChanges } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
 import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Duration, joined, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
@@ -33,7 +33,7 @@ const COLUMNS: readonly TableColumn<GroupPartition>[] = [
 ]
 
 export function GroupPage({ group }: { readonly group: string }) {
-  const source = useSource(`group ${group}`, () => callApi('describeGroup', { group }))
+  const source = useApi('describeGroup', { group })
   const history = useHistory({ group, minutes: 60 })
   const details = source.data.value
   return (

@@ -1,9 +1,9 @@
 /** The page that lists consumer groups with their lag and stalls. */
+
 import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
-import { callApi } from '../api/client.ts'
 import { seesAllGroups } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { integerText } from '../format/numbers.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher, NoMatch } from '../parts/filter-input.tsx'
@@ -15,7 +15,7 @@ import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
 import { lagText } from './health-texts.ts'
 
 export function Groups() {
-  const source = useSource('groups', () => callApi('listGroups', {}))
+  const source = useApi('listGroups', {})
   const list = source.data.value
   const groups = list?.groups ?? []
   const unhealthyCount = groups.filter((group) => toneOfGroup(group) !== null).length

@@ -1,18 +1,17 @@
 /** The overview page: problems, availability, traffic and recent changes. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { Change, Cluster, GroupList, History } from '@stratalog/proto/http-api'
-import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { currentTime } from '../api/connection.ts'
 import { isRestricted } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
 import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Choice, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
-import { LatencyPlot } from '../plots/latency-plot.tsx'
 import { hasValues } from '../plots/scale.ts'
-import { type PlotEvent, TimePlot, useHistory } from '../plots/time-plot.tsx'
+import { LatencyPlot, type PlotEvent, TimePlot, useHistory } from '../plots/time-plot.tsx'
 import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
 import { availabilityText, healthHeadline, lagText, toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
@@ -30,11 +29,7 @@ const CHANGES_SHOWN_MAX = 12
 export function Overview() {
   const cluster = useCluster()
   // Polls every 5 s until the first topic exists.
-  const topics = useSource(
-    'first topic',
-    () => callApi('listTopics', { limit: 1 }),
-    ({ total }) => (total === 0 ? 5000 : 0),
-  )
+  const topics = useApi('listTopics', { limit: 1 }, ({ total }) => (total === 0 ? 5000 : 0))
   const current = cluster.isStale ? null : cluster.data.value
   const hasNoTopics = topics.data.value?.total === 0 && !isRestricted()
   if (hasNoTopics && current?.problems.length === 0 && current.incidents.length === 0)
@@ -43,7 +38,9 @@ export function Overview() {
     <Section source={cluster} rows={8}>
       {(data) => (
         <>
-          <HealthHead cluster={data} isStale={cluster.isStale} />
+          <PageHead title={cluster.isStale ? 'The current state is unknown' : healthHeadline(data)}>
+            <p class="sum">{cluster.isStale ? 'This page shows the last known state.' : availabilityText(data)}</p>
+          </PageHead>
           {data.areProblemsHidden ? (
             <StatusMessage>
               Problems, traffic and recent changes require the Describe permission on the cluster. You can open the{' '}
@@ -60,14 +57,6 @@ export function Overview() {
         </>
       )}
     </Section>
-  )
-}
-
-function HealthHead({ cluster, isStale }: { readonly cluster: Cluster; readonly isStale: boolean }) {
-  return (
-    <PageHead title={isStale ? 'The current state is unknown' : healthHeadline(cluster)}>
-      <p class="sum">{isStale ? 'This page shows the last known state.' : availabilityText(cluster)}</p>
-    </PageHead>
   )
 }
 
@@ -95,7 +84,7 @@ function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
 function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
   const { total, leaderless, underReplicated, moving } = partitions
-  const groups = useSource('groups', () => callApi('listGroups', {})).data.value
+  const groups = useApi('listGroups', {}).data.value
   const [fullest] = brokers
     .flatMap((broker) => {
       const share = diskUsedFraction(broker)
@@ -217,7 +206,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
 }
 
 function Changes() {
-  const changes = useSource('changes', () => callApi('listChanges', { limit: CHANGES_SHOWN_MAX }))
+  const changes = useApi('listChanges', { limit: CHANGES_SHOWN_MAX })
   return (
     <section class="side" aria-label="Recent changes">
       <SectionHead title="Recent changes" />

@@ -1,10 +1,11 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
+
 import type { Replica } from '@stratalog/proto/http-api'
 import { applyAtOnce } from '../actions/change-failure.tsx'
 import { openPartitionAction, type PartitionProps } from '../actions/partition-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayDo, mayDoOnTopic } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
 import { SectionHead, Since } from '../parts/basics.tsx'
@@ -15,7 +16,7 @@ import { LeaderHistory, ReplicaEnds, Segments } from '../plots/log-plots.tsx'
 import type { TopicTabProps } from './topic-tab.ts'
 
 export function PartitionPage({ topic, partition, topicInfo }: TopicTabProps & { readonly partition: number }) {
-  const source = useSource(`partition ${topic} ${partition}`, () => callApi('describePartition', { topic, partition }))
+  const source = useApi('describePartition', { topic, partition })
   const lastPartition = (topicInfo?.partitionCount ?? partition + 1) - 1
   return (
     <>

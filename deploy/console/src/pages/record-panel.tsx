@@ -1,10 +1,11 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
+
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo, useState } from 'preact/hooks'
 import { callApi, urlOf } from '../api/client.ts'
 import { usesExternalRegistry } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi, useSource } from '../api/source.ts'
 import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { dateTime } from '../format/times.ts'
@@ -30,12 +31,16 @@ interface RecordPanelProps {
 }
 
 export function RecordPanel({ topic, position: { partition, offset } }: RecordPanelProps) {
-  const source = useSource(`record ${topic} ${partition}@${offset}`, () =>
-    callApi('readRecord', { topic, partition, offset, decode: 'text' }),
-  )
+  const source = useApi('readRecord', { topic, partition, offset, decode: 'text' })
   const details = source.data.value
   const previousOffset = details === null ? Math.max(0, offset - 1) : details.previousOffset
   const nextOffset = details === null ? offset + 1 : details.nextOffset
+  const linkTo = (other: number | null, label: string, arrow: string) =>
+    other !== null && (
+      <a href={withCurrentQuery(recordPageUrl(topic, partition, other))} aria-label={label}>
+        {arrow}
+      </a>
+    )
   return (
     <aside class="record" aria-label={`Record ${topic} ${partition}@${offset}`}>
       <div class="record-head">
@@ -43,16 +48,8 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
           Partition {partition}, offset <span class="num">{integerText(offset)}</span>
         </h2>
         <span class="pager">
-          {previousOffset !== null && (
-            <a href={withCurrentQuery(recordPageUrl(topic, partition, previousOffset))} aria-label="Record before">
-              ←
-            </a>
-          )}
-          {nextOffset !== null && (
-            <a href={withCurrentQuery(recordPageUrl(topic, partition, nextOffset))} aria-label="Record after">
-              →
-            </a>
-          )}
+          {linkTo(previousOffset, 'Record before', '←')}
+          {linkTo(nextOffset, 'Record after', '→')}
           <a href={withCurrentQuery(topicPageUrl(topic))}>Close</a>
         </span>
       </div>
@@ -81,8 +78,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
   const { record, batch, groups, problems } = details
   const { partition, offset, timestamp, headers = [] } = record
   const mismatches = useTypeMismatches(topic, record)
-  const topicGroups =
-    useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic })).data.value?.groups ?? []
+  const topicGroups = useApi('listTopicGroups', { topic }).data.value?.groups ?? []
   const stuckGroups = topicGroups.filter(({ stall }) => isStalledAt(stall, topic, record))
   const { recordCount, bytes, compression, leaderEpoch } = batch
   return (

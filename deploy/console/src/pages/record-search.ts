@@ -128,23 +128,16 @@ class SearchRun {
       ...(this.#cursor === null ? {} : { cursor: this.#cursor }),
       ...(beforeMs === null ? {} : { before: new Date(beforeMs).toISOString() }),
     }
-    const {
-      records,
-      searchedCount,
-      searchedBackToMs,
-      cursor,
-      problems,
-      warnings = [],
-    } = await callApi('searchRecords', parameters, null, signal)
-    if (this.#cursor === null) this.#set({ warnings })
-    this.#cursor = cursor
+    const page = await callApi('searchRecords', parameters, null, signal)
+    if (this.#cursor === null) this.#set({ warnings: page.warnings ?? [] })
+    this.#cursor = page.cursor
     this.#set({
-      records: [...this.#state.records, ...records],
-      searchedCount: this.#state.searchedCount + searchedCount,
-      searchedBackToMs: searchedBackToMs ?? this.#state.searchedBackToMs,
-      isComplete: cursor === null,
+      records: [...this.#state.records, ...page.records],
+      searchedCount: this.#state.searchedCount + page.searchedCount,
+      searchedBackToMs: page.searchedBackToMs ?? this.#state.searchedBackToMs,
+      isComplete: page.cursor === null,
       // A partition that has failed permanently is not searched again, so its error must stay.
-      problems: [...this.#state.problems.filter(({ retriable }) => !retriable), ...problems],
+      problems: [...this.#state.problems.filter(({ retriable }) => !retriable), ...page.problems],
     })
   }
 

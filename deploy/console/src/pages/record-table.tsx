@@ -1,4 +1,5 @@
 /** Records as rows: their JSON fields as columns, or their values as text. */
+
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'
@@ -7,7 +8,7 @@ import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
-import { dateTime, longTime } from '../format/times.ts'
+import { bothZonesText, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl, replaceQuery, route, withCurrentQuery } from '../frame/router.ts'
 import { QuietButton } from '../parts/controls.tsx'
@@ -42,23 +43,13 @@ interface PartProps extends RecordTableProps {
 }
 
 export function RecordTable(props: RecordTableProps) {
-  const { records, isText } = props
+  const { topic, records, isText } = props
   const [automatic, allColumns] = useMemo(() => {
     const sample = isText ? [] : records.map(recordFields)
     return [columnsOf(sample), allColumnsOf(sample)]
   }, [records, isText])
   const chosen = chosenPaths()?.flatMap((path) => allColumns.find((column) => column.path === path) ?? [])
   const columns = chosen ?? automatic
-  return (
-    <>
-      <RecordTools {...props} allColumns={allColumns} columns={columns} />
-      <RecordRows {...props} columns={columns} />
-    </>
-  )
-}
-
-function RecordRows(props: PartProps) {
-  const { topic, records, columns } = props
   const headings = [
     { name: `Time, ${zone.value}`, kind: 'num' },
     { name: 'Part', kind: 'num p3' },
@@ -67,23 +58,26 @@ function RecordRows(props: PartProps) {
     ...columns.map(({ path, kind }, index) => ({ name: path, kind: fieldClass(kind, index) })),
   ]
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
-    <section class="scroll" tabIndex={0} aria-label="Records">
-      <table class="records">
-        <caption class="sr">Records of {topic}</caption>
-        <thead>
-          <tr>
-            {headings.map(headCell)}
-            {columns.length === 0 ? headCell({ name: 'Value', kind: 'value' }) : <td class="rest" />}
-          </tr>
-        </thead>
-        <tbody>
-          {records.map((record) => (
-            <RecordRow key={`${record.partition}@${record.offset}`} {...props} record={record} />
-          ))}
-        </tbody>
-      </table>
-    </section>
+    <>
+      <RecordTools {...props} allColumns={allColumns} columns={columns} />
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable */}
+      <section class="scroll" tabIndex={0} aria-label="Records">
+        <table class="records">
+          <caption class="sr">Records of {topic}</caption>
+          <thead>
+            <tr>
+              {headings.map(headCell)}
+              {columns.length === 0 ? headCell({ name: 'Value', kind: 'value' }) : <td class="rest" />}
+            </tr>
+          </thead>
+          <tbody>
+            {records.map((record) => (
+              <RecordRow key={`${record.partition}@${record.offset}`} {...props} columns={columns} record={record} />
+            ))}
+          </tbody>
+        </table>
+      </section>
+    </>
   )
 }
 
@@ -101,12 +95,7 @@ function RecordRow({ topic, record, columns, openPosition, isLive }: PartProps &
   }
   return (
     <tr class={`${isOpen ? 'open' : ''} ${isLive ? 'new' : ''}`} onClick={openRecord}>
-      <td
-        class="num"
-        title={
-          timestamp === null ? '' : `${dateTime(timestamp, 'UTC')} UTC\n${dateTime(timestamp, 'local')} local time`
-        }
-      >
+      <td class="num" title={timestamp === null ? '' : bothZonesText(timestamp)}>
         {timestamp === null ? UNKNOWN : longTime(timestamp, currentTime(), zone.value)}
       </td>
       <td class="num p3">{partition}</td>

@@ -1,11 +1,12 @@
 /** The records of a topic: the newest, those that match a filter, those around one record, or a live tail. */
+
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import type { Parameters } from '../api/operations.ts'
-import { useSource } from '../api/source.ts'
+import { useApi, useSource } from '../api/source.ts'
 import { counted, integerText, percent } from '../format/numbers.ts'
 import { dayText, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
@@ -15,14 +16,15 @@ import { Button, QuietButton, SearchInput, Select } from '../parts/controls.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section, toSentence } from '../parts/section.tsx'
 import { FirstStep } from '../parts/shell.tsx'
+import { Plot, usePlotBox } from '../plots/plot.tsx'
 import { axisTimes } from '../plots/scale.ts'
-import { useWidth } from '../plots/use-width.ts'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
 import { StartPositionMenu } from './begin-menu.tsx'
 import { useLiveRecords } from './live-records.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { type Search, useSearch } from './record-search.ts'
 import { RecordTable, type RecordTableProps } from './record-table.tsx'
+import type { TopicTabProps } from './topic-tab.ts'
 
 const EMPTY_POLL_MS = 3000
 const BUCKET_COUNT = 168
@@ -30,11 +32,9 @@ const HEIGHT = 44
 const BAR_HEIGHT = 26
 const LABEL_WIDTH = 110
 
-export interface RecordsProps {
-  readonly topic: string
+interface RecordsProps extends TopicTabProps {
   /** The position of the record that is shown in the detail panel; null if none is. */
   readonly openPosition: RecordPosition | null
-  readonly partitionCount: number | null
 }
 
 type View = 'fields' | 'text'
@@ -43,11 +43,15 @@ const VIEWS: readonly (readonly [View, string])[] = [
   ['fields', 'Fields'],
   ['text', 'Text'],
 ]
+const NEWEST_TEXT = [
+  'Newest first, all partitions. ',
+  <span class="dim">Order is guaranteed only within a partition.</span>,
+]
 /** How many records after and before the open record are listed with it. */
 const RECORDS_AFTER = 8
 const RECORDS_BEFORE = 50
 
-export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
+export function Records({ topic, topicInfo, openPosition }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
   const isText = address.value.query.get('view') === 'text'
   const partition = openPosition?.partition ?? partitionOf(filterText())
@@ -67,7 +71,7 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
             onInput={(q) => replaceQuery({ q })}
           />
           <StartPositionMenu topic={topic} partition={partition} />
-          <PartitionMenu count={partitionCount ?? 1} partition={partition} />
+          <PartitionMenu count={topicInfo?.partitionCount ?? 1} partition={partition} />
           <button type="button" id="live" aria-pressed={isLive} onClick={() => setIsLive(!isLive)}>
             <span class="dot" />
             Live
@@ -148,7 +152,7 @@ function SearchResultList(props: ListProps) {
             <a href={withCurrentQuery(topicPageUrl(topic), { before: null })}>Show newest</a>{' '}
           </>
         )}
-        {filter === '' ? <NewestText /> : <SearchText search={search} isLimited={beforeMs !== null} />}
+        {filter === '' ? NEWEST_TEXT : <SearchText search={search} isLimited={beforeMs !== null} />}
       </ListHead>
       <ErrorList errors={error === null ? problems : [error, ...problems]} />
       {search.warnings.map((warning) => (
@@ -162,14 +166,6 @@ function SearchResultList(props: ListProps) {
           <Button text={error === null ? 'Show older records' : 'Try again'} onClick={showOlder} disabled={isRunning} />
         </p>
       )}
-    </>
-  )
-}
-
-function NewestText() {
-  return (
-    <>
-      Newest first, all partitions. <span class="dim">Order is guaranteed only within a partition.</span>
     </>
   )
 }
@@ -268,67 +264,59 @@ function LiveList(props: ListProps) {
 }
 
 function useActivity(topic: string) {
-  return useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 20_000)
+  return useApi('readActivity', { topic, parts: BUCKET_COUNT }, 20_000)
 }
 
 /** A histogram of a topic's records over time. A click jumps to that time. */
 function ActivityHistogram({ topic }: { readonly topic: string }) {
-  const source = useActivity(topic)
-  const [containerRef, width] = useWidth<HTMLDivElement>()
+  const activity = useActivity(topic).data.value
+  const box = usePlotBox()
   const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)
-  const activity = source.data.value
-  const counts = activity?.counts ?? []
-  const startAtMs = activity?.startAtMs ?? null
   // Hide the strip only once the response shows no activity. Until then it keeps its space, so that rows do not shift.
-  if (activity !== null && startAtMs === null) return null
-  const bucketMs = activity === null || startAtMs === null ? 0 : (activity.endAtMs - startAtMs) / counts.length
+  if (activity === null) return <Plot box={box} height={HEIGHT} className="plot strip" />
+  const { counts, startAtMs, endAtMs } = activity
+  if (startAtMs === null) return null
+  const bucketMs = (endAtMs - startAtMs) / counts.length
   const largestCount = Math.max(1, ...counts)
-  const barWidth = width / Math.max(1, counts.length)
-  const bucketEndMs = (index: number): number => startAtMs! + (index + 1) * bucketMs
+  const barWidth = box.width / Math.max(1, counts.length)
+  const bucketEndMs = (index: number): number => startAtMs + (index + 1) * bucketMs
   const indexAt = (event: MouseEvent): number =>
     Math.min(counts.length - 1, Math.max(0, Math.floor(event.offsetX / barWidth)))
   const total = counts.reduce((sum, count) => sum + count, 0)
   return (
-    <figure class="plot strip">
-      <div ref={containerRef} style={{ height: `${HEIGHT}px` }}>
-        {width > 0 && startAtMs !== null && (
-          // biome-ignore lint/a11y/useKeyWithClickEvents: "At a time…" does the same by keyboard
-          <svg
-            width={width}
-            height={HEIGHT}
-            role="img"
-            aria-label={`${integerText(total)} records since ${dayText(startAtMs, activity!.endAtMs, zone.value)}`}
-            onPointerMove={(event) => setHoveredIndex(indexAt(event))}
-            onPointerLeave={() => setHoveredIndex(null)}
-            onClick={(event) => {
-              const index = indexAt(event)
-              replaceQuery({ before: index === counts.length - 1 ? null : new Date(bucketEndMs(index)).toISOString() })
-            }}
-          >
-            {counts.map((count, index) => {
-              const height = count === 0 ? 0 : Math.max(1, (count / largestCount) * BAR_HEIGHT)
-              return (
-                <rect
-                  key={index}
-                  class={index === hoveredIndex ? 'segment active' : 'segment'}
-                  x={index * barWidth}
-                  y={BAR_HEIGHT + 2 - height}
-                  width={Math.max(1, barWidth - 1)}
-                  height={height}
-                />
-              )
-            })}
-            {hoveredIndex === null ? (
-              axisLabels(startAtMs, activity!.endAtMs, width)
-            ) : (
-              <text class="name" x={Math.min(hoveredIndex * barWidth, width - 170)} y={HEIGHT - 2}>
-                {`${integerText(counts[hoveredIndex]!)} until ${shortTime(bucketEndMs(hoveredIndex), activity!.endAtMs, zone.value)}`}
-              </text>
-            )}
-          </svg>
-        )}
-      </div>
-    </figure>
+    <Plot
+      box={box}
+      height={HEIGHT}
+      className="plot strip"
+      label={`${integerText(total)} records since ${dayText(startAtMs, endAtMs, zone.value)}`}
+      onPointerMove={(event) => setHoveredIndex(indexAt(event))}
+      onPointerLeave={() => setHoveredIndex(null)}
+      onClick={(event) => {
+        const index = indexAt(event)
+        replaceQuery({ before: index === counts.length - 1 ? null : new Date(bucketEndMs(index)).toISOString() })
+      }}
+    >
+      {counts.map((count, index) => {
+        const height = count === 0 ? 0 : Math.max(1, (count / largestCount) * BAR_HEIGHT)
+        return (
+          <rect
+            key={index}
+            class={index === hoveredIndex ? 'segment active' : 'segment'}
+            x={index * barWidth}
+            y={BAR_HEIGHT + 2 - height}
+            width={Math.max(1, barWidth - 1)}
+            height={height}
+          />
+        )
+      })}
+      {hoveredIndex === null ? (
+        axisLabels(startAtMs, endAtMs, box.width)
+      ) : (
+        <text class="name" x={Math.min(hoveredIndex * barWidth, box.width - 170)} y={HEIGHT - 2}>
+          {`${integerText(counts[hoveredIndex]!)} until ${shortTime(bucketEndMs(hoveredIndex), endAtMs, zone.value)}`}
+        </text>
+      )}
+    </Plot>
   )
 }
 

@@ -1,10 +1,11 @@
 /** Shows the sites and the lag of the standby, with a button that switches the active site. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { PartitionStandby, Site, SiteStatus, StandbyLag } from '@stratalog/proto/http-api'
 import { openConfirmation } from '../actions/action.tsx'
 import { callApi } from '../api/client.ts'
 import { mayDo } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown } from '../format/numbers.ts'
 import { topicPageUrl } from '../frame/router.ts'
 import { SectionHead } from '../parts/basics.tsx'
@@ -28,7 +29,7 @@ const LAG_COLUMNS: readonly TableColumn<PartitionStandby>[] = [
 ]
 
 export function SitesSection() {
-  const source = useSource('sites', () => callApi('describeSites', {}))
+  const source = useApi('describeSites', {})
   return (
     <>
       <SectionHead title="Sites" />

@@ -1,10 +1,10 @@
 /** A topic's settings with their descriptions, non-default values first. */
+
 import type { Setting } from '@stratalog/proto/http-api'
 import { openDeleteTopic } from '../actions/deletion-actions.tsx'
 import { openChangeSetting } from '../actions/topic-actions.tsx'
-import { callApi } from '../api/client.ts'
 import { mayDoOnTopic } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { formatWithUnit } from '../format/setting-values.ts'
 import { SectionHead } from '../parts/basics.tsx'
 import { Button, ItemButton } from '../parts/controls.tsx'
@@ -27,7 +27,7 @@ const COLUMNS: readonly TableColumn<Setting>[] = [
 ]
 
 export function TopicSettings({ topic, topicInfo }: TopicTabProps) {
-  const source = useSource(`settings ${topic}`, () => callApi('describeTopicSettings', { topic }))
+  const source = useApi('describeTopicSettings', { topic })
   const changeColumn = column(hidden('Change'), 'num', (setting: Setting) => {
     if (!mayDoOnTopic(topicInfo, 'alter-configs')) return null
     return <ItemButton text="Change" item={setting.name} onClick={() => openChangeSetting(topic, setting)} />

@@ -1,7 +1,7 @@
 /** The tiered storage of a topic: each partition's offsets, its size in the bucket, and pending uploads. */
+
 import type { TieredPartition } from '@stratalog/proto/http-api'
-import { callApi } from '../api/client.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { integerOrUnknown } from '../format/numbers.ts'
 import { Bytes, Warnings } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
@@ -20,7 +20,7 @@ const COLUMNS: readonly TableColumn<TieredPartition>[] = [
 const PROBLEMS_MAX = 5
 
 export function TopicTiers({ topic }: { readonly topic: string }) {
-  const source = useSource(`tiers ${topic}`, () => callApi('describeBucket', { topic }))
+  const source = useApi('describeBucket', { topic })
   return (
     <Section source={source} rows={6}>
       {({ partitions }) => (

@@ -1,12 +1,12 @@
 /** The page of a topic: a summary, and tabs for its records, keys, partitions, consumer groups, schemas and settings. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Partition, Topic } from '@stratalog/proto/http-api'
 import { openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openAddPartitions, openChangeReplicationFactor } from '../actions/topic-actions.tsx'
-import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { allowsChanges, mayDo, mayDoOnTopic, seesAllGroups } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, perSecond, UNKNOWN } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -41,7 +41,7 @@ interface PageProps {
 }
 
 export function TopicPage({ name, tab, item }: PageProps) {
-  const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))
+  const source = useApi('describeTopic', { topic: name })
   const topic = source.data.value
   const error = source.error.value
   const tabUrl = (path: string): string => (path === '' ? topicPageUrl(name) : topicPageUrl(name, path))
@@ -71,9 +71,7 @@ export function TopicPage({ name, tab, item }: PageProps) {
 }
 
 function openProduceRecord(topic: Topic): void {
-  openDialog(`Produce a record to ${topic.name}`, () => (
-    <LazySchemas>{({ ProduceRecord }) => <ProduceRecord topic={topic} />}</LazySchemas>
-  ))
+  openDialog(`Produce a record to ${topic.name}`, () => <LazySchemas name="ProduceRecord" topic={topic} />)
 }
 
 function TopicSummary({ topic }: { readonly topic: Topic }) {
@@ -125,37 +123,28 @@ function Tab({ name, tab, item, topic }: PageProps & { readonly topic: Topic | n
       if (item !== null && position === null) {
         return <p class="empty">Invalid record position {item}. Expected PARTITION@OFFSET, such as 7@48211907.</p>
       }
-      return (
-        <LazyRecords>
-          {({ Records }) => (
-            <Records topic={name} openPosition={position} partitionCount={topic?.partitionCount ?? null} />
-          )}
-        </LazyRecords>
-      )
+      return <LazyRecords name="Records" topic={name} openPosition={position} topicInfo={topic} />
     }
     case 'keys':
-      return <LazyTabs>{({ TopicKeys }) => <TopicKeys topic={name} topicInfo={topic} />}</LazyTabs>
+      return <LazyTabs name="TopicKeys" topic={name} topicInfo={topic} />
     case 'partitions':
-      return item === null ? (
-        <Partitions topic={name} topicInfo={topic} />
-      ) : (
-        <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} topicInfo={topic} />}</Lazy>
-      )
+      if (item === null) return <Partitions topic={name} topicInfo={topic} />
+      return <Lazy name="PartitionPage" topic={name} partition={Number(item)} topicInfo={topic} />
     case 'tiers':
-      return <LazyTabs>{({ TopicTiers }) => <TopicTiers topic={name} />}</LazyTabs>
+      return <LazyTabs name="TopicTiers" topic={name} />
     case 'groups':
       return <TopicGroups topic={name} />
     case 'schemas':
-      return <LazySchemas>{({ TopicSubjects }) => <TopicSubjects topic={name} />}</LazySchemas>
+      return <LazySchemas name="TopicSubjects" topic={name} />
     case 'settings':
-      return <LazyTabs>{({ TopicSettings }) => <TopicSettings topic={name} topicInfo={topic} />}</LazyTabs>
+      return <LazyTabs name="TopicSettings" topic={name} topicInfo={topic} />
     default:
       return <p class="empty">There is no such page.</p>
   }
 }
 
 function TopicGroups({ topic }: { readonly topic: string }) {
-  const source = useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic }))
+  const source = useApi('listTopicGroups', { topic })
   return (
     <Section source={source} rows={5}>
       {({ groups, errors }) => (
@@ -177,7 +166,7 @@ function NoGroups({ topic }: { readonly topic: string }) {
 
 /** The partitions of a topic: leaders, replicas, and which are under-replicated. */
 function Partitions({ topic, topicInfo }: TopicTabProps) {
-  const source = useSource(`partitions ${topic}`, () => callApi('listPartitions', { topic }))
+  const source = useApi('listPartitions', { topic })
   return (
     <Section source={source} rows={6}>
       {({ partitions }) => (
@@ -280,7 +269,7 @@ function replicasCell({ replicas, targetReplicas }: Partition) {
 }
 
 function MissingTopic({ name, error }: { readonly name: string; readonly error: ApiError }) {
-  const { data } = useSource('deleted topics', () => callApi('listDeletedTopics', {}))
+  const { data } = useApi('listDeletedTopics', {})
   const deleted = data.value?.topics.find((each) => each.name === name)
   if (deleted === undefined || error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') return <ErrorMessage error={error} />
   return (

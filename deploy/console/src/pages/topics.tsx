@@ -1,12 +1,12 @@
 /** The page that lists topics with their write rate, size and consumer lag. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { DeletedTopic, Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { openPurgeTopic, openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
-import { callApi } from '../api/client.ts'
 import { allowsChanges, isRestricted, mayDo, seesAllGroups } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
@@ -41,7 +41,7 @@ const VIEWS = [
 const LAG_WARNING_MS = 60_000
 
 export function Topics() {
-  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_TOPICS_MAX }), pollIntervalMs)
+  const source = useApi('listTopics', { limit: LOADED_TOPICS_MAX }, pollIntervalMs)
   const list = source.data.value
   const showsDeleted = route.value.query.get('show') === 'deleted'
   return (
@@ -178,7 +178,7 @@ function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
 
 /** The list of deleted topics that can still be undeleted. */
 function DeletedTopics() {
-  const source = useSource('deleted topics', () => callApi('listDeletedTopics', {}))
+  const source = useApi('listDeletedTopics', {})
   return <Section source={source}>{({ topics }) => <DeletedTopicTable topics={topics} />}</Section>
 }
 

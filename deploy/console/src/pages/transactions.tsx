@@ -1,9 +1,9 @@
 /** The transactions that may block consumers, and the partitions and groups of one of them. */
+
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
-import { callApi } from '../api/client.ts'
 import { mayDo } from '../api/session.ts'
-import { useSource } from '../api/source.ts'
+import { useApi } from '../api/source.ts'
 import { printableText } from '../format/printable-text.ts'
 import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Duration, PageHead, Pairs, SectionHead } from '../parts/basics.tsx'
@@ -24,7 +24,7 @@ const DELETED_TOPIC = 'a deleted topic'
 
 /** @param selectedName the `PRODUCER:EPOCH` of the transaction whose details are shown; null for none. */
 export function Transactions({ selectedName }: { readonly selectedName: string | null }) {
-  const source = useSource('transactions', () => callApi('listTransactions', {}))
+  const source = useApi('listTransactions', {})
   return (
     <>
       <PageHead title="Transactions">
@@ -72,7 +72,7 @@ function TransactionPanel({ name, list }: { readonly name: string; readonly list
 
 function TransactionDetails({ transaction }: { readonly transaction: Transaction }) {
   const { state, transactionalId, partitions, groups } = transaction
-  const allGroups = useSource('groups', () => callApi('listGroups', {})).data.value?.groups ?? []
+  const allGroups = useApi('listGroups', {}).data.value?.groups ?? []
   const readers = allGroups.filter(({ topics }) => topicsOf(transaction).some((topic) => topics.includes(topic)))
   return (
     <>
@@ -84,7 +84,7 @@ function TransactionDetails({ transaction }: { readonly transaction: Transaction
       <Pairs
         title="Participants"
         pairs={[
-          ...(transactionalId === undefined ? [] : [['transactional id', printableText(transactionalId)] as const]),
+          transactionalId !== undefined && ['transactional id', printableText(transactionalId)],
           ...partitions.map(
             ({ topic, partition }) => [`partition ${partition} of`, topicLink(topic, partition)] as const,
           ),

@@ -1,12 +1,13 @@
 /** Basic components shared by all pages. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { currentTime, now, outage } from '../api/connection.ts'
 import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../format/numbers.ts'
-import { dateTime, longTime, shortTime } from '../format/times.ts'
+import { bothZonesText, longTime, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { Button, QuietButton } from './controls.tsx'
+import { Button, type ChoiceProps, namedChoices, QuietButton } from './controls.tsx'
 
 /** The severity of a status icon. `bad` is urgent and drawn as a filled square, `warn` as an outlined square. */
 export type Tone = 'bad' | 'warn'
@@ -98,7 +99,7 @@ export function Since({ atMs }: { readonly atMs: number | null }) {
 function timeTitle(atMs: number): string {
   const agoMs = currentTime() - atMs
   const distance = agoMs < 0 ? `in ${formatDuration(-agoMs)}` : `${formatDuration(agoMs)} ago`
-  return `${dateTime(atMs, 'UTC')} UTC\n${dateTime(atMs, 'local')} local time\n${distance}`
+  return `${bothZonesText(atMs)}\n${distance}`
 }
 
 export function CopyButton({ text, children = 'Copy' }: { readonly text: string; readonly children?: string }) {
@@ -159,35 +160,23 @@ export function PageHead({
 }
 
 /** A group of toggle buttons, of which one is selected. */
-export function Choice<Value extends string>({
-  label,
-  choices,
-  value,
-  onChoose,
-}: {
-  readonly label: string
-  readonly choices: readonly (readonly [value: Value, name: string])[]
-  readonly value: Value
-  readonly onChoose: (value: Value) => void
-}) {
+export function Choice<Value extends string>(props: ChoiceProps<Value> & { readonly label: string }) {
+  const { label, choices, value, onChoose } = props
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for forms
     <span class="choice" role="group" aria-label={label}>
-      {choices.map(([each, name]) => (
+      {namedChoices(choices).map(([each, name]) => (
         <Button key={each} text={name} aria-pressed={each === value} onClick={() => onChoose(each)} />
       ))}
     </span>
   )
 }
 
-/** A list of name and value pairs. Renders nothing if it is empty. */
-export function Pairs({
-  title,
-  pairs,
-}: {
-  readonly title?: string
-  readonly pairs: readonly (readonly [name: ComponentChildren, text: ComponentChildren])[]
-}) {
+type Pair = readonly [name: ComponentChildren, text: ComponentChildren]
+
+/** A list of name and value pairs, from which `false` entries are omitted. Renders nothing if it is empty. */
+export function Pairs({ title, pairs: all }: { readonly title?: string; readonly pairs: readonly (Pair | false)[] }) {
+  const pairs = all.filter((pair) => pair !== false)
   if (pairs.length === 0) return null
   return (
     <>

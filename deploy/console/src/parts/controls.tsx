@@ -9,13 +9,13 @@ interface TextInputProps extends Omit<InputHTMLAttributes<HTMLInputElement>, 'on
   readonly onInput: (text: string) => void
 }
 
-interface SelectProps<Value extends string> {
-  readonly id?: string
-  readonly 'aria-label'?: string
+export interface ChoiceProps<Value extends string> {
   readonly value: Value
   readonly choices: readonly (Value | readonly [value: Value, name: string])[]
   readonly onChoose: (value: Value) => void
 }
+
+type SelectProps<Value extends string> = ChoiceProps<Value> & Partial<Record<'id' | 'aria-label', string>>
 
 /** A button that does not submit its form. */
 export function Button({ text, ...attributes }: ButtonProps) {
@@ -55,11 +55,15 @@ function Input({ onInput, ...attributes }: TextInputProps) {
   return <input type="text" {...(attributes as object)} onInput={(event) => onInput(event.currentTarget.value)} />
 }
 
+/** A choice without a name is named by its value. */
+export function namedChoices<Value extends string>(choices: ChoiceProps<Value>['choices']) {
+  return choices.map((choice) => (typeof choice === 'string' ? ([choice, choice] as const) : choice))
+}
+
 export function Select<Value extends string>({ choices, onChoose, ...attributes }: SelectProps<Value>) {
-  const options = choices.map((choice) => (typeof choice === 'string' ? [choice, choice] : choice))
   return (
     <select {...attributes} onChange={(event) => onChoose(event.currentTarget.value as Value)}>
-      {options.map(([value, name]) => (
+      {namedChoices(choices).map(([value, name]) => (
         <option key={value} value={value}>
           {name}
         </option>

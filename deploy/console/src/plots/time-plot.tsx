@@ -1,13 +1,16 @@
 /** A line plot with one value per minute. All plots of a page share one time axis and one crosshair. */
+
 import { signal } from '@preact/signals'
+import { formatDuration } from '@stratalog/proto/duration'
 import { callApi } from '../api/client.ts'
 import { currentTime, outage } from '../api/connection.ts'
 import type { Parameters } from '../api/operations.ts'
 import { useSource } from '../api/source.ts'
+import { threeDigits } from '../format/numbers.ts'
 import { minuteText } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
+import { Plot, usePlotBox } from './plot.tsx'
 import { axisTimes, currentValue, gridValues, largest, linePath, type Measure, withoutUnknownStart } from './scale.ts'
-import { useWidth } from './use-width.ts'
 
 export interface PlotEvent {
   readonly atMs: number
@@ -40,8 +43,8 @@ const HEADROOM = 1.06
 const pointerPosition = signal<number | null>(null)
 
 export function TimePlot(props: TimePlotProps) {
-  const { title, values, endAtMs, formatValue, height } = props
-  const [box, width] = useWidth<HTMLDivElement>()
+  const { title, values, endAtMs, measure, formatValue, height, isBad, showsTimeLabels, events = [] } = props
+  const box = usePlotBox()
   const latestValue = outage.value === null ? currentValue(values, currentTime() - endAtMs) : null
   const index = pointerPosition.value === null ? null : Math.round(pointerPosition.value * (values.length - 1))
   const hovered = index === null ? null : (values[index] ?? null)
@@ -50,26 +53,16 @@ export function TimePlot(props: TimePlotProps) {
   const minutesAgo = index === null ? 0 : values.length - 1 - index
   // The latest value is an average of a past minute, so it has a time too.
   const time = index === null && shown === null ? '' : minuteText(endAtMs - minutesAgo * MINUTE_MS, zone.value)
-  return (
-    <figure class="plot">
-      <figcaption>
-        <span class="dim">{title}</span>
-        <span class="reading">{reading}</span>
-        {time !== '' && <span class="dim num">{time}</span>}
-      </figcaption>
-      <div ref={box} style={{ height: `${height}px` }}>
-        {width > 0 && <Lines {...props} width={width} latestValue={latestValue} />}
-      </div>
-    </figure>
+  const caption = (
+    <figcaption>
+      <span class="dim">{title}</span>
+      <span class="reading">{reading}</span>
+      {time !== '' && <span class="dim num">{time}</span>}
+    </figcaption>
   )
-}
-
-function Lines(props: TimePlotProps & { readonly width: number; readonly latestValue: number | null }) {
-  const { title, values, endAtMs, measure, formatValue, height, width, latestValue } = props
-  const { isBad, showsTimeLabels, events = [] } = props
   const top = events.some(({ label }) => label !== '') ? 16 : 5
   const bottom = height - (showsTimeLabels ? 19 : 4)
-  const right = width - VALUE_AXIS_WIDTH
+  const right = box.width - VALUE_AXIS_WIDTH
   const max = largest(values) * HEADROOM || 1
   const startAtMs = endAtMs - (values.length - 1) * MINUTE_MS
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * right
@@ -80,11 +73,11 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
     pointerPosition.value = Math.min(1, Math.max(0, event.offsetX / right))
   }
   return (
-    <svg
-      width={width}
+    <Plot
+      box={box}
       height={height}
-      role="img"
-      aria-label={`${title}: ${latestValue === null ? 'unknown' : `${formatValue(latestValue, false)} in the last full minute`}`}
+      caption={caption}
+      label={`${title}: ${latestValue === null ? 'unknown' : `${formatValue(latestValue, false)} in the last full minute`}`}
       onPointerMove={onPointerMove}
       onPointerLeave={() => {
         pointerPosition.value = null
@@ -110,8 +103,13 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
       {pointerPosition.value !== null && (
         <line class="aim" x1={pointerPosition.value * right} x2={pointerPosition.value * right} y1={top} y2={bottom} />
       )}
-    </svg>
+    </Plot>
   )
+}
+
+export function LatencyPlot(props: Omit<TimePlotProps, 'title' | 'measure' | 'formatValue'>) {
+  const formatValue = (ms: number, isShort: boolean): string => (isShort ? formatDuration(ms) : `${threeDigits(ms)} ms`)
+  return <TimePlot {...props} title="Write latency, 99th percentile" measure="ms" formatValue={formatValue} />
 }
 
 function eventLine(x: number, bottom: number, right: number, label: string) {

@@ -1,4 +1,5 @@
 /** The Keys tab of a topic: the progress of its index, and the form that looks up a key. */
+
 import type { Record as ApiRecord, KeyIndexPartition, Topic } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { openDeleteKey, openUpdateKey } from '../../actions/key-actions.tsx'
@@ -6,7 +7,7 @@ import { callApi, urlOf } from '../../api/client.ts'
 import { FORMATS, type KeyTarget, keyParameters, onError } from '../../api/keys.ts'
 import { useEncodedParts } from '../../api/registry.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
-import { refreshAll, useSource } from '../../api/source.ts'
+import { refreshAll, useApi, useSource } from '../../api/source.ts'
 import { counted, percent, UNKNOWN } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { recordPageUrl, replaceQuery, route, topicPageUrl } from '../../frame/router.ts'
@@ -81,7 +82,7 @@ function KeyLookup({ topic, topicInfo }: TopicTabProps) {
         />
         <Choice
           label="Key format"
-          choices={FORMATS.map((each) => [each, each] as const)}
+          choices={FORMATS}
           value={input.format}
           onChoose={(format) => setInput({ ...input, format })}
         />
@@ -151,7 +152,7 @@ function KeyHistory({ target }: { readonly target: KeyTarget }) {
     limit: PAGE_SIZE,
     decode: 'text',
   } as const
-  const source = useSource(`key history ${JSON.stringify(request)}`, () => callApi('readKeyHistory', request))
+  const source = useApi('readKeyHistory', request)
   const columns: readonly TableColumn<ApiRecord>[] = [
     column('Version', '', ({ partition, offset }) => (
       <a href={recordPageUrl(target.topic, partition, offset)}>{offset}</a>

@@ -1,11 +1,12 @@
 /** The tabs of a queue that list jobs. Each can also look up one job by its id. */
-import type { FoundJob, JobEntry } from '@stratalog/proto/http-api'
+
+import type { JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { deadLetterTopicOf, openRetryAll, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
-import { useSource } from '../../api/source.ts'
+import { useApi, useSource } from '../../api/source.ts'
 import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
 import { Button, Pager, SearchInput } from '../../parts/controls.tsx'
@@ -84,11 +85,7 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
 /** Lists the dead letters of all groups. */
 export function DeadLetters({ target, count }: { readonly target: QueueTarget; readonly count: number }) {
   const deadTopicName = deadLetterTopicOf(target.queue)
-  const deadTopic = useSource(
-    `queue topic ${deadTopicName}`,
-    () => callApi('describeTopic', { topic: deadTopicName }),
-    0,
-  ).data.value
+  const deadTopic = useApi('describeTopic', { topic: deadTopicName }, 0).data.value
   const renderJob = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
   const retryAllButton = count > 0 && mayDoOnTopic(deadTopic, 'read') && mayDoOnTopic(target.topic, 'write') && (
     <Button text="Retry all…" onClick={() => openRetryAll(target.queue, count)} />
@@ -153,9 +150,7 @@ function Lookup({
 
 function LookupResult({ target, renderJob, id }: LookupProps & { readonly id: string }) {
   const { queue, group } = target
-  const source = useSource<FoundJob>(`job ${JSON.stringify([queue, group, id])}`, () =>
-    callApi('getJob', { queue, group, id }),
-  )
+  const source = useApi('getJob', { queue, group, id })
   const error = source.error.value
   // A job that has finished since it was found must not stay on the page.
   if (error !== null) return <ErrorMessage error={error} />

@@ -1,10 +1,10 @@
 /** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
+
 import type { Binding, LargestKeys, QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import { continuingText, openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
-import { callApi } from '../../api/client.ts'
 import { isRestricted, mayDoOnTopic } from '../../api/session.ts'
-import { useSource } from '../../api/source.ts'
+import { useApi } from '../../api/source.ts'
 import { counted, integerText } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { navigate, pageUrl, queuePageUrl, route, topicPageUrl } from '../../frame/router.ts'
@@ -34,17 +34,11 @@ const SLOW_POLL_INTERVAL_MS = 30_000
 
 export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab: string }) {
   const group = route.value.query.get('group') || queue
-  const topicSource = useSource(
-    `queue topic ${queue}`,
-    () => callApi('describeTopic', { topic: queue }),
-    SLOW_POLL_INTERVAL_MS,
+  const topicSource = useApi('describeTopic', { topic: queue }, SLOW_POLL_INTERVAL_MS)
+  const source = useApi('describeQueue', { queue, group })
+  const summary = useApi('listQueues', {}, SLOW_POLL_INTERVAL_MS).data.value?.queues.find(
+    (each) => each.queue === queue,
   )
-  const source = useSource(`queue ${queue} ${group}`, () => callApi('describeQueue', { queue, group }))
-  const summary = useSource(
-    'queue groups',
-    () => callApi('listQueues', {}),
-    SLOW_POLL_INTERVAL_MS,
-  ).data.value?.queues.find((each) => each.queue === queue)
   const topic = topicSource.data.value
   const topicError = topicSource.error.value
   const state = source.data.value

@@ -1,8 +1,8 @@
 /** The list of queues, with one row for each group of workers. */
+
 import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
-import { callApi } from '../../api/client.ts'
 import { isRestricted } from '../../api/session.ts'
-import { useSource } from '../../api/source.ts'
+import { useApi } from '../../api/source.ts'
 import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
 import { queuePageUrl } from '../../frame/router.ts'
 import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
@@ -33,7 +33,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
 ]
 
 export function Queues() {
-  const source = useSource('queues', () => callApi('listQueues', {}))
+  const source = useApi('listQueues', {})
   const queues = source.data.value?.queues ?? []
   const withDeadLettersCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
   const areAllCountsKnown = !source.isStale && queues.every(({ deadCount }) => deadCount !== null)

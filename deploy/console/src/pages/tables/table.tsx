@@ -1,11 +1,11 @@
 /** The page of a table: its problems, how to query it, its columns, the lag of its partitions, and its gaps. */
+
 import { formatDuration } from '@stratalog/proto/duration'
 import type { TableContents, Table as TableInfo } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { callApi } from '../../api/client.ts'
 import { ROOT } from '../../api/root.ts'
 import { session } from '../../api/session.ts'
-import { useSource } from '../../api/source.ts'
+import { useApi } from '../../api/source.ts'
 import { bytesText, counted, integerOrUnknown, integerText, percent } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { pageUrl, topicPageUrl } from '../../frame/router.ts'
@@ -43,7 +43,7 @@ const GAP_CAUSES = {
 }
 
 export function TablePage({ topic }: { readonly topic: string }) {
-  const source = useSource(`table ${topic}`, () => callApi('describeTable', { topic }))
+  const source = useApi('describeTable', { topic })
   const shown = source.data.value
   return (
     <>
@@ -138,6 +138,7 @@ function Snippet({ title, text }: { readonly title: string; readonly text: strin
 
 function Details({ table }: { readonly table: TableInfo }) {
   const { location, writerName, writerCount, stalenessMs, lagRecords, commitIntervalMs, contents } = table
+  const { mode, envelope, partitionBy, retentionMs, catalog } = table
   const standbys = writerCount > 1 ? `, and ${counted(writerCount - 1, 'standby')}` : ''
   return (
     <>
@@ -145,7 +146,11 @@ function Details({ table }: { readonly table: TableInfo }) {
       <Pairs
         pairs={[
           ['Location', location === null ? 'needs Read on the topic' : <code>{location}</code>],
-          ...settingPairs(table),
+          ['Mode', mode],
+          envelope !== 'none' && ['Envelope', envelope],
+          partitionBy !== '' && ['Partitioned by', printableText(partitionBy)],
+          retentionMs !== -1 && ['Row retention', formatDuration(retentionMs)],
+          catalog !== '' && ['Catalog', `${catalog}, ${counted(contents?.catalogLag ?? 0, 'commit')} behind`],
           ['Writer', writerName === null ? 'none' : printableText(writerName) + standbys],
           ['Behind', <Duration ms={stalenessMs} />],
           ['Lag', integerOrUnknown(lagRecords)],
@@ -155,22 +160,6 @@ function Details({ table }: { readonly table: TableInfo }) {
       />
     </>
   )
-}
-
-function settingPairs({
-  mode,
-  envelope,
-  partitionBy,
-  retentionMs,
-  catalog,
-  contents,
-}: TableInfo): (readonly [string, string])[] {
-  const pairs: [string, string][] = [['Mode', mode]]
-  if (envelope !== 'none') pairs.push(['Envelope', envelope])
-  if (partitionBy !== '') pairs.push(['Partitioned by', printableText(partitionBy)])
-  if (retentionMs !== -1) pairs.push(['Row retention', formatDuration(retentionMs)])
-  if (catalog !== '') pairs.push(['Catalog', `${catalog}, ${counted(contents?.catalogLag ?? 0, 'commit')} behind`])
-  return pairs
 }
 
 function contentPairs(contents: TableContents, { mode }: TableInfo): (readonly [string, ComponentChildren])[] {

@@ -1,8 +1,8 @@
 /** The list of the topics' Iceberg tables. */
+
 import type { Table } from '@stratalog/proto/http-api'
-import { callApi } from '../../api/client.ts'
 import { isRestricted } from '../../api/session.ts'
-import { useSource } from '../../api/source.ts'
+import { useApi } from '../../api/source.ts'
 import { counted, integerOrUnknown, integerText } from '../../format/numbers.ts'
 import { tablePageUrl } from '../../frame/router.ts'
 import { Bytes, Duration, PageHead } from '../../parts/basics.tsx'
@@ -26,7 +26,7 @@ const COLUMNS: readonly TableColumn<Table>[] = [
 ]
 
 export function Tables() {
-  const source = useSource('tables', () => callApi('listTables', {}))
+  const source = useApi('listTables', {})
   const tables = source.data.value?.tables ?? []
   const troubledCount = tables.filter((table) => toneOf(table) !== null).length
   return (
