@@ -11,9 +11,9 @@ import type { SchemaLoader } from '../../replay/schemas/schema-loader.ts'
 import { loadVersions } from '../../replay/schemas/version-types.ts'
 import { isPrintableText } from '../../replay/sinks/field-cell.ts'
 import { SchemaInference } from '../../replay/sinks/schema-inference.ts'
-import type { Observation } from './evolve-columns.ts'
+import { evolveColumns, type Observation } from './evolve-columns.ts'
 import { recordStructOf } from './iceberg-types.ts'
-import { SCHEMA_COUNT_MAX, schemaIdsOf, type TableColumns } from './table-columns.ts'
+import { isSameColumns, SCHEMA_COUNT_MAX, schemaIdsOf, type TableColumns } from './table-columns.ts'
 
 interface SchemaRows {
   /** 0 if it has none. */
@@ -93,17 +93,21 @@ class ObservedSchemas {
 export class ValueObserver {
   readonly findings: FindingsCollector = new FindingsCollector()
   readonly schemas: ObservedSchemas
+  readonly #columns: TableColumns
+  /** Whether the observation may have changed since it was last taken. */
   #hasNews = false
   readonly #inference = new SchemaInference()
   readonly #counts = { values: 0, nonObjects: 0, printable: 0 }
 
   constructor(columns: TableColumns) {
+    this.#columns = columns
     this.schemas = new ObservedSchemas(columns)
   }
 
-  /** Whether the observation may have changed since it was last taken. */
-  get hasNews(): boolean {
-    return this.#hasNews || this.findings.hasNews
+  /** Whether the values since the last call need other columns. @param committedId as in {@link evolveColumns}. */
+  needsColumns(committedId: number): boolean {
+    if (!this.#hasNews && !this.findings.hasNews) return false
+    return !isSameColumns(this.#columns, evolveColumns(this.#columns, committedId, this.take()).columns)
   }
 
   /** Counts a value that is not a tombstone. */

@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto'
 import type { ObjectStore } from '@stratalog/bucket'
 import { type ColumnMetrics, type DataFile, dataFileKey, type Partition } from '@stratalog/iceberg/write'
 import { bytesOfInteger } from '@stratalog/registry'
-import { ParquetFile, type ParquetModule } from '../../replay/columnar/parquet-file.ts'
+import { loadParquet, ParquetFile, type ParquetModule } from '../../replay/columnar/parquet-file.ts'
 import type { SchemaElement } from '../../replay/columnar/parquet-schema.ts'
 import type { Bound } from '../../replay/columnar/plain-values.ts'
-import { leafColumnsOf } from './leaf-columns.ts'
+import { leafColumnsOf, schemaTreeOf } from './leaf-columns.ts'
 
 /** Iceberg's default. It bounds the size of manifests. */
 const COLUMN_COUNT_MAX = 100
@@ -17,6 +17,11 @@ const LAST_BEFORE_SURROGATES = 0xd7ff
 
 /** The hint of the error for a missing Parquet package. */
 export const PARQUET_HINT = 'Install Stratalog with its optional dependencies, which tables and SQL queries need.'
+
+/** Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
+export function loadParquetWriter(): Promise<ParquetModule> {
+  return loadParquet(PARQUET_HINT)
+}
 
 export interface FileDestination {
   readonly store: ObjectStore
@@ -67,7 +72,9 @@ export function randomId(): string {
  * The values in lists and maps have no metrics.
  */
 function columnMetricsOf({ schema, rowGroups }: ParquetFile): ColumnMetrics[] {
-  const leaves = [...leafColumnsOf(schema).entries()].filter(([, { position }]) => position.repetitionMax === 0)
+  const leaves = [...leafColumnsOf(schemaTreeOf(schema)).entries()].filter(
+    ([, { position }]) => position.repetitionMax === 0,
+  )
   return leaves.slice(0, COLUMN_COUNT_MAX).map(([index, { element }]) => {
     const chunks = rowGroups.map(({ columns }) => columns[index]!.meta_data!)
     const total = (select: (chunk: (typeof chunks)[number]) => bigint | undefined): number =>

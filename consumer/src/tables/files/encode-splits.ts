@@ -9,7 +9,6 @@ import type { DataFile } from '@stratalog/iceberg/write'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { Trail } from '../../replay/ancestry/trail.ts'
-import { loadParquet } from '../../replay/columnar/parquet-file.ts'
 import { type ReplayGap, TOMBSTONES_REMOVED } from '../../replay/gap.ts'
 import type { ReplaySplit } from '../../replay/manifest.ts'
 import type { ReadSplitOptions, ReplayFilter } from '../../replay/read-options.ts'
@@ -20,10 +19,10 @@ import { materialize } from '../../replay/sinks/record-encoder.ts'
 import type { ReplaySource } from '../../replay/source.ts'
 import type { Changes, Envelope } from '../columns/changes.ts'
 import { afterTypeOf } from '../columns/debezium.ts'
-import { evolveColumns, type Observation } from '../columns/evolve-columns.ts'
-import { isSameColumns, lacksFieldColumns, type TableColumns } from '../columns/table-columns.ts'
+import type { Observation } from '../columns/evolve-columns.ts'
+import { lacksFieldColumns, type TableColumns } from '../columns/table-columns.ts'
 import { leadingCells, TableRows } from '../columns/table-rows.ts'
-import { type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { type FileDestination, loadParquetWriter } from './buffered-file.ts'
 import { PartitionFiles } from './partition-files.ts'
 
 /** Plain JSON. */
@@ -87,34 +86,33 @@ const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or
 
 /** Errors: those of the source, the registry and the store. */
 export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
-  const { splits, columns, committedId, filter, onDeleted, skipCorrupt, isUnpartitioned } = request
+  const { splits, columns, committedId, filter, onDeleted, skipCorrupt, isUnpartitioned, upsert } = request
   const { source, schemaRegistry, signal } = context
   const loader = new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE)
   const decoder = new ReplayDecoder(loader)
   const rows = new TableRows(columns, decoder, request.usedColumns)
   const { observer } = rows
-  let files: PartitionFiles | null = new PartitionFiles(
-    await loadParquet(PARQUET_HINT),
-    columns,
-    context,
-    isUnpartitioned,
-  )
+  const module = await loadParquetWriter()
+  let files: PartitionFiles | null = new PartitionFiles(module, columns, context, isUnpartitioned)
   let sampleLeft = lacksFieldColumns(columns) ? FIRST_SAMPLE_RECORD_COUNT : Number.POSITIVE_INFINITY
+  /** Returns null if the record has no row. */
+  const rowOf = (record: LogRecord): readonly unknown[] | null => {
+    if (upsert === undefined) return rows.shape(record)
+    return rows.shapeChange(request.readsOnlyKeys ? { ...materialize(record), value: null } : record, upsert)
+  }
   const visit = (partition: number, record: LogRecord): void => {
     if (files === null) {
-      rowOf(rows, record, request)
+      rowOf(record)
       sampleLeft--
-    } else if (request.upsert === undefined) addRecord(files, rows, partition, record)
-    else addChange(files, rows, partition, record, request)
+    } else if (upsert === undefined) addRecord(files, rows, partition, record)
+    else {
+      const route = files.route(leadingCells(partition, record))
+      const row = route && rowOf(record)
+      if (row !== null) files.add(route!, row)
+    }
   }
-  const needsColumns = (): boolean =>
-    observer.hasNews && !isSameColumns(columns, evolveColumns(columns, committedId, observer.take()).columns)
   const observed = async (): Promise<EncodeResult> => {
-    await observer.schemas.loadVersions(
-      loader,
-      splits[0]!.topic,
-      request.upsert === 'debezium' ? afterTypeOf : undefined,
-    )
+    await observer.schemas.loadVersions(loader, splits[0]!.topic, upsert === 'debezium' ? afterTypeOf : undefined)
     return { observation: observer.take() }
   }
   for (let isFirstPass = true; ; isFirstPass = false) {
@@ -135,7 +133,7 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
       for await (const batch of reader) {
         await decoder.forEach(batch, (record) => visit(split.partition, record))
         if (isFirstPass) context.onRead(batch.sizeBytes)
-        if (files !== null && needsColumns()) files = null
+        if (files !== null && observer.needsColumns(committedId)) files = null
         if (files?.hasClosed) await files.uploadClosed()
         if (sampleLeft <= 0) return await observed()
       }
@@ -162,26 +160,4 @@ function addRecord(files: PartitionFiles, rows: TableRows, partition: number, re
   const route = files.route(row ?? leadingCells(partition, record))
   if (route === null) Object.assign(rows.counts, { rejectedCount, misfitCount })
   else files.add(route, row ?? rows.shape(record))
-}
-
-function addChange(
-  files: PartitionFiles,
-  rows: TableRows,
-  partition: number,
-  record: LogRecord,
-  request: EncodeRequest,
-): void {
-  const route = files.route(leadingCells(partition, record))
-  const row = route && rowOf(rows, record, request)
-  if (row !== null) files.add(route!, row)
-}
-
-/** Returns null if the record has no row. */
-function rowOf(
-  rows: TableRows,
-  record: LogRecord,
-  { upsert, readsOnlyKeys }: EncodeRequest,
-): readonly unknown[] | null {
-  if (upsert === undefined) return rows.shape(record)
-  return rows.shapeChange(readsOnlyKeys ? { ...materialize(record), value: null } : record, upsert)
 }

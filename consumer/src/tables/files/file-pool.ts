@@ -28,6 +28,7 @@ export interface FilePoolOptions {
   readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
 }
 
+type OnRead = (bytes: number) => void
 type Runner = Pick<FileTaskRunner, 'run' | 'close'> & { readonly start?: () => void }
 
 interface Slot {
@@ -64,29 +65,20 @@ export class FilePool implements AsyncDisposable {
   }
 
   /** @param onRead receives the sizes of the batches that were read, in steps of about 1 MiB. */
-  async encode(
-    target: FileTarget,
-    request: EncodeRequest,
-    signal: AbortSignal,
-    onRead: (bytes: number) => void = () => {},
-  ): Promise<EncodeResult> {
-    return (await this.#run({ ...target, encode: request }, signal, onRead)) as EncodeResult
+  encode(target: FileTarget, request: EncodeRequest, signal: AbortSignal, onRead?: OnRead): Promise<EncodeResult> {
+    return this.#run({ ...target, encode: request }, signal, onRead)
   }
 
-  async merge(target: FileTarget, files: readonly SmallFile[], signal: AbortSignal): Promise<DataFile> {
-    return (await this.#run({ ...target, merge: files }, signal, () => {})) as DataFile
+  merge(target: FileTarget, files: readonly SmallFile[], signal: AbortSignal): Promise<DataFile> {
+    return this.#run({ ...target, merge: files }, signal)
   }
 
-  async rewrite(target: FileTarget, request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
-    return (await this.#run({ ...target, rewrite: request }, signal, () => {})) as RewriteResult
+  rewrite(target: FileTarget, request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
+    return this.#run({ ...target, rewrite: request }, signal)
   }
 
-  async runRowTask<Task extends RowTask>(
-    target: FileTarget,
-    task: Task,
-    signal: AbortSignal,
-  ): Promise<RowTaskResult<Task>> {
-    return (await this.#run({ ...target, rows: task }, signal, () => {})) as RowTaskResult<Task>
+  runRowTask<Task extends RowTask>(target: FileTarget, task: Task, signal: AbortSignal): Promise<RowTaskResult<Task>> {
+    return this.#run({ ...target, rows: task }, signal)
   }
 
   /** The signals of all tasks must have been aborted. */
@@ -94,11 +86,11 @@ export class FilePool implements AsyncDisposable {
     await Promise.all(this.#slots.map(({ runner }) => runner.close()))
   }
 
-  async #run(task: FileTask, signal: AbortSignal, onRead: (bytes: number) => void): Promise<FileTaskResult> {
+  async #run<Result>(task: FileTask, signal: AbortSignal, onRead: OnRead = () => {}): Promise<Result> {
     const slot = await this.#acquire()
     try {
       throwIfAborted(signal)
-      return await slot.runner.run(task, signal, onRead)
+      return (await slot.runner.run(task, signal, onRead)) as Result
     } finally {
       const next = this.#waiting.shift()
       if (next === undefined) slot.taskCount--

@@ -4,16 +4,16 @@ import { type BucketLocation, type ObjectStore, objectCorrupt, openStore } from 
 import type { DataFile, SmallFile } from '@stratalog/iceberg/write'
 import { invariant, messageOf } from '@stratalog/proto'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
-import type { ColumnMetaData, FileMetaData, SchemaElement } from 'hyparquet'
+import type { ColumnMetaData, FileMetaData } from 'hyparquet'
 import { clientOptionsFrom, type SourceAccess } from '../../replay/cluster/source-access.ts'
 import { ParquetColumn, type RowGroupContext } from '../../replay/columnar/parquet-column.ts'
-import { loadParquet, type ParquetFile } from '../../replay/columnar/parquet-file.ts'
+import type { ParquetFile } from '../../replay/columnar/parquet-file.ts'
 import { isRowGroupFull } from '../../replay/columnar/table-writer.ts'
 import { openReplaySource } from '../../replay/open-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from '../../replay/source.ts'
-import { BufferedFile, type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { BufferedFile, type FileDestination, loadParquetWriter } from './buffered-file.ts'
 import { type EncodeRequest, type EncodeResult, encodeSplits } from './encode-splits.ts'
-import { type LeafColumn, leafColumnsOf } from './leaf-columns.ts'
+import { leafColumnsOf, type SchemaNode, schemaTreeOf } from './leaf-columns.ts'
 import { chunkRangeOf, footerSizeOf, loadParquetReader, type ParquetReader, readPages } from './parquet-pages.ts'
 import { type RewriteRequest, type RewriteResult, rewriteFiles } from './rewrite-files.ts'
 import { type RowTask, type RowTaskResult, runRowTask } from './row-tasks.ts'
@@ -21,13 +21,13 @@ import { type RowTask, type RowTaskResult, runRowTask } from './row-tasks.ts'
 class RowGroupCopier {
   readonly #reader: ParquetReader
   readonly #file: ParquetFile
-  readonly #leaves: readonly LeafColumn[]
+  readonly #leaves: readonly SchemaNode[]
   #group: { readonly context: RowGroupContext; readonly columns: ParquetColumn[]; rowCount: number } | null = null
 
   constructor(reader: ParquetReader, file: ParquetFile) {
     this.#reader = reader
     this.#file = file
-    this.#leaves = leafColumnsOf(file.schema)
+    this.#leaves = leafColumnsOf(schemaTreeOf(file.schema))
   }
 
   copy(bytes: Buffer, { schema, row_groups, num_rows: totalCount }: FileMetaData, deleted: Iterable<number>): void {
@@ -46,9 +46,7 @@ class RowGroupCopier {
         this.#group = { context, columns: created, rowCount: 0 }
       }
       const group = this.#group
-      for (const [index, leaf] of this.#leaves.entries()) {
-        this.#copyChunk(bytes, columns[index]!.meta_data!, schema, leaf, group.columns[index]!, isCopied)
-      }
+      for (const index of this.#leaves.keys()) this.#copyChunk(bytes, columns[index]!.meta_data!, index, isCopied)
       group.rowCount += copiedCount
       if (isRowGroupFull(group.rowCount, group.context.sizeBytes)) this.flush()
     }
@@ -59,18 +57,13 @@ class RowGroupCopier {
     this.#group = null
   }
 
-  #copyChunk(
-    bytes: Buffer,
-    chunk: ColumnMetaData,
-    schema: SchemaElement[],
-    leaf: LeafColumn,
-    target: ParquetColumn,
-    isCopied: Uint8Array,
-  ): void {
+  #copyChunk(bytes: Buffer, chunk: ColumnMetaData, index: number, isCopied: Uint8Array): void {
+    const leaf = this.#leaves[index]!
+    const target = this.#group!.columns[index]!
     const { start, end } = chunkRangeOf(chunk)
     const { definitionMax } = leaf.position
     let row = -1
-    for (const page of readPages(this.#reader, bytes.subarray(start, end), chunk, schema, leaf)) {
+    for (const page of readPages(this.#reader, bytes.subarray(start, end), chunk, this.#file.schema, leaf)) {
       const { levelCount, definitionLevels, repetitionLevels, values } = page
       for (let level = 0, next = 0; level < levelCount; level++) {
         const [definition, repetition] = [definitionLevels[level] ?? definitionMax, repetitionLevels[level] ?? 0]
@@ -144,7 +137,7 @@ export class FileTaskRunner {
  */
 export async function mergeFiles(files: readonly SmallFile[], destination: FileDestination): Promise<DataFile> {
   const { store, signal } = destination
-  const [module, reader] = await Promise.all([loadParquet(PARQUET_HINT), loadParquetReader()])
+  const [module, reader] = await Promise.all([loadParquetWriter(), loadParquetReader()])
   let merged: { readonly file: BufferedFile; readonly copier: RowGroupCopier } | null = null
   for (const { key, partition, layout, sizeBytes, deleted = [] } of files) {
     const bytes = await store.get(key, { signal })

@@ -4,14 +4,13 @@
  */
 import type { DataFile } from '@stratalog/iceberg/write'
 import { invariant, jsonMembers } from '@stratalog/proto'
-import { loadParquet } from '../../replay/columnar/parquet-file.ts'
 import { sourceOf, type TableValue } from '../../replay/columnar/table-type.ts'
 import { restColumnText } from '../../replay/sinks/row-shaper.ts'
 import { rowFieldsOf } from '../columns/iceberg-types.ts'
 import { StoredRows } from '../columns/stored-rows.ts'
 import { REST_INDEX, type TableColumns, UNAVAILABLE_FIELD } from '../columns/table-columns.ts'
 import { ValueObserver } from '../columns/value-observer.ts'
-import { type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { type FileDestination, loadParquetWriter } from './buffered-file.ts'
 import { PartitionFiles } from './partition-files.ts'
 import { type FileOrigin, type FileReference, withStoredFile } from './stored-file.ts'
 
@@ -47,7 +46,7 @@ export async function fillRows(
 ): Promise<FilledRows> {
   const { fills, columns } = request
   const names = rowFieldsOf(columns).map((field, index) => (index <= REST_INDEX || field.role ? '' : sourceOf(field)))
-  const output = new PartitionFiles(await loadParquet(PARQUET_HINT), columns, destination)
+  const output = new PartitionFiles(await loadParquetWriter(), columns, destination)
   const open = new Map<Fill, { readonly cells: TableValue[]; missingCount: number }>()
   await readRows(request, origin, fills, (fill, cells) => {
     open.set(fill, { cells, missingCount: fill.sources.length })

@@ -2,27 +2,31 @@
 import type { LeafPosition } from '../../replay/columnar/parquet-column.ts'
 import type { SchemaElement } from '../../replay/columnar/parquet-schema.ts'
 
-export interface LeafColumn {
+export interface SchemaNode {
   readonly element: SchemaElement
+  /** Has the levels at which the node is present. */
   readonly position: LeafPosition
+  readonly children: readonly SchemaNode[]
 }
 
 /** @param schema in depth-first order, beginning with the root. */
-export function leafColumnsOf(schema: readonly SchemaElement[]): LeafColumn[] {
-  const leaves: LeafColumn[] = []
+export function schemaTreeOf(schema: readonly SchemaElement[]): SchemaNode {
   let next = 1
-  const visitChildren = ({ num_children = 0 }: SchemaElement, parent: LeafPosition): void => {
-    for (let count = 0; count < num_children; count++) {
-      const element = schema[next++]!
-      const position = {
-        path: [...parent.path, element.name],
-        definitionMax: parent.definitionMax + Number(element.repetition_type !== 'REQUIRED'),
-        repetitionMax: parent.repetitionMax + Number(element.repetition_type === 'REPEATED'),
-      }
-      if (element.type === undefined) visitChildren(element, position)
-      else leaves.push({ element, position })
-    }
+  const nodeOf = (element: SchemaElement, position: LeafPosition): SchemaNode => {
+    const children = Array.from({ length: element.num_children ?? 0 }, () => {
+      const child = schema[next++]!
+      return nodeOf(child, {
+        path: [...position.path, child.name],
+        definitionMax: position.definitionMax + Number(child.repetition_type !== 'REQUIRED'),
+        repetitionMax: position.repetitionMax + Number(child.repetition_type === 'REPEATED'),
+      })
+    })
+    return { element, position, children }
   }
-  visitChildren(schema[0]!, { path: [], definitionMax: 0, repetitionMax: 0 })
-  return leaves
+  return nodeOf(schema[0]!, { path: [], definitionMax: 0, repetitionMax: 0 })
+}
+
+/** In the order of a row group's chunks. */
+export function leafColumnsOf({ children }: SchemaNode): SchemaNode[] {
+  return children.flatMap((child) => (child.element.type === undefined ? leafColumnsOf(child) : child))
 }

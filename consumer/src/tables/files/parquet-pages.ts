@@ -6,7 +6,7 @@ import type { ColumnMetaData, DecodedArray, SchemaElement } from 'hyparquet'
 import type { ParquetColumn } from '../../replay/columnar/parquet-column.ts'
 import { missingFormatPackage } from '../../replay/columnar/table-writer.ts'
 import { PARQUET_HINT } from './buffered-file.ts'
-import type { LeafColumn } from './leaf-columns.ts'
+import type { SchemaNode } from './leaf-columns.ts'
 
 export type ParquetReader = Pick<typeof import('hyparquet'), 'parquetMetadata'> &
   typeof import('hyparquet/src/column.js') &
@@ -61,12 +61,12 @@ export function* readPages(
   reader: ParquetReader,
   bytes: Buffer,
   chunk: ColumnMetaData,
-  schema: SchemaElement[],
-  { element }: LeafColumn,
+  schema: readonly SchemaElement[],
+  { element }: SchemaNode,
 ): Generator<DataPage, void, undefined> {
   const { parquetHeader, decompressPage, readDataPage, readDataPageV2, readPlain, getSchemaPath } = reader
   const { type, codec } = chunk
-  const schemaPath = getSchemaPath(schema, chunk.path_in_schema)
+  const schemaPath = getSchemaPath(schema as SchemaElement[], chunk.path_in_schema)
   // The other members serve the conversion of values, which pages do not need.
   const decoder = { type, element, schemaPath, codec, compressors: DECOMPRESSORS } as unknown as ColumnDecoder
   const cursor = cursorOf(bytes)

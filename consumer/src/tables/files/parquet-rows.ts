@@ -11,16 +11,8 @@ import {
   type TableType,
   type TableValue,
 } from '../../replay/columnar/table-type.ts'
-import { leafColumnsOf } from './leaf-columns.ts'
+import { leafColumnsOf, type SchemaNode, schemaTreeOf } from './leaf-columns.ts'
 import { chunkRangeOf, type DataPage, type ParquetReader, type PhysicalValue, readPages } from './parquet-pages.ts'
-
-interface SchemaNode {
-  readonly element: SchemaElement
-  readonly children: readonly SchemaNode[]
-  /** The levels at which it is present. */
-  readonly definition: number
-  readonly repetition: number
-}
 
 /** Reads the next value of a field. */
 interface ValueReader {
@@ -47,7 +39,7 @@ export class ParquetRows {
   constructor(reader: ParquetReader, schema: SchemaElement[]) {
     this.#reader = reader
     this.#schema = schema
-    this.#root = takeNode(schema.values(), null)
+    this.#root = schemaTreeOf(schema)
     this.fields = fieldsOf(this.#root)
   }
 
@@ -62,21 +54,13 @@ export class ParquetRows {
     start: number,
     fields: readonly TableField[],
   ): Generator<DataObject, void, undefined> {
-    const cursors = new Map(
-      leafColumnsOf(this.#schema).map((leaf, index) => {
-        const chunk = group.columns[index]!.meta_data!
-        const range = chunkRangeOf(chunk)
-        const pages = readPages(
-          this.#reader,
-          bytes.subarray(range.start - start, range.end - start),
-          chunk,
-          this.#schema,
-          leaf,
-        )
-        return [leaf.element, () => new LeafCursor(pages, leaf.position.definitionMax)]
-      }),
-    )
-    const row = structReader(this.#root, fields, (element) => cursors.get(element)!())
+    const chunks = new Map(leafColumnsOf(this.#root).map((leaf, index) => [leaf, group.columns[index]!.meta_data!]))
+    const row = structReader(this.#root, fields, (leaf) => {
+      const chunk = chunks.get(leaf)!
+      const range = chunkRangeOf(chunk)
+      const stored = bytes.subarray(range.start - start, range.end - start)
+      return new LeafCursor(readPages(this.#reader, stored, chunk, this.#schema, leaf), leaf.position.definitionMax)
+    })
     for (let count = Number(group.num_rows); count > 0; count--) yield row.read() as DataObject
     if (row.leaves.some(({ definition }) => definition !== -1)) throw new Error('a column has too many values')
   }
@@ -120,11 +104,11 @@ class LeafCursor {
   }
 }
 
-type OpenLeaf = (element: SchemaElement) => LeafCursor
+type OpenLeaf = (leaf: SchemaNode) => LeafCursor
 
 function valueReader(node: SchemaNode, type: TableType, open: OpenLeaf): ValueReader {
   if (isScalar(type)) {
-    const leaf = open(node.element)
+    const leaf = open(node)
     const isText = type.kind === 'string' || type.kind === 'json'
     const convert = isText ? String : type.kind === 'decimal' ? BigInt : null
     const read = (): TableValue => {
@@ -137,7 +121,7 @@ function valueReader(node: SchemaNode, type: TableType, open: OpenLeaf): ValueRe
     type.kind === 'struct' ? structReader(node, type.fields, open) : entriesReader(node.children[0]!, type, open)
   const { leaves } = content
   const read = (): TableValue => {
-    if (leaves[0]!.definition >= node.definition) return content.read()
+    if (leaves[0]!.definition >= node.position.definitionMax) return content.read()
     for (const leaf of leaves) leaf.take()
     return null
   }
@@ -161,39 +145,24 @@ function entriesReader(
   type: TableType & { readonly kind: 'list' | 'map' },
   open: OpenLeaf,
 ): ValueReader {
+  const { definitionMax, repetitionMax } = repeated.position
   const [first, second] = repeated.children
   const key = type.kind === 'map' ? valueReader(first!, { kind: 'string' }, open) : null
   const item = type.kind === 'map' ? valueReader(second!, type.value, open) : valueReader(first!, type.element, open)
   const leaves = [...(key?.leaves ?? []), ...item.leaves]
   const read = (): TableValue => {
     const entries = key === null ? [] : {}
-    if (leaves[0]!.definition < repeated.definition) {
+    if (leaves[0]!.definition < definitionMax) {
       for (const leaf of leaves) leaf.take()
       return entries
     }
     do {
       if (key === null) (entries as TableValue[]).push(item.read())
       else setOwn(entries, key.read() as string, item.read())
-    } while (leaves[0]!.repetition >= repeated.repetition)
+    } while (leaves[0]!.repetition >= repetitionMax)
     return entries
   }
   return { leaves, read }
-}
-
-function takeNode(
-  elements: Iterator<SchemaElement>,
-  parent: Omit<SchemaNode, 'element' | 'children'> | null,
-): SchemaNode {
-  const element = elements.next().value as SchemaElement
-  const levels = {
-    definition: parent === null ? 0 : parent.definition + Number(element.repetition_type !== 'REQUIRED'),
-    repetition: parent === null ? 0 : parent.repetition + Number(element.repetition_type === 'REPEATED'),
-  }
-  return {
-    element,
-    ...levels,
-    children: Array.from({ length: element.num_children ?? 0 }, () => takeNode(elements, levels)),
-  }
 }
 
 function fieldsOf({ children }: SchemaNode): TableField[] {

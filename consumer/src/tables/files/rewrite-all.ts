@@ -19,12 +19,10 @@ export async function rewriteAll(
   const open = new Map<string, { readonly files: OutdatedFile[]; bytes: number }>()
   for (const file of files) {
     const key = partitionKey(file.partition)
-    if ((open.get(key)?.bytes ?? TASK_BYTES) >= TASK_BYTES) {
-      open.set(key, { files: [], bytes: 0 })
-      tasks.push(open.get(key)!.files)
-    }
-    open.get(key)!.files.push(file)
-    open.get(key)!.bytes += file.sizeBytes
+    const task = open.getOrInsert(key, { files: [], bytes: 0 })
+    if (task.files.push(file) === 1) tasks.push(task.files)
+    task.bytes += file.sizeBytes
+    if (task.bytes >= TASK_BYTES) open.delete(key)
   }
   const results = await mapConcurrently(tasks, parallelism, (task) => rewrite({ files: task, columns }))
   const written = results.filter((result) => 'files' in result)

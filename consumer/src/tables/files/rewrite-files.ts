@@ -3,13 +3,12 @@
  * and returns an observation if the values need other columns.
  */
 import type { OutdatedFile, RewrittenFiles } from '@stratalog/iceberg/write'
-import { loadParquet } from '../../replay/columnar/parquet-file.ts'
-import { evolveColumns, type Observation } from '../columns/evolve-columns.ts'
+import type { Observation } from '../columns/evolve-columns.ts'
 import { StoredRows } from '../columns/stored-rows.ts'
-import { isSameColumns, type TableColumns } from '../columns/table-columns.ts'
+import type { TableColumns } from '../columns/table-columns.ts'
 import { TIMESTAMP_INDEX } from '../columns/table-rows.ts'
 import { ValueObserver } from '../columns/value-observer.ts'
-import { type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { type FileDestination, loadParquetWriter } from './buffered-file.ts'
 import { PartitionFiles } from './partition-files.ts'
 import { type FileOrigin, storeOrigin, withStoredFile } from './stored-file.ts'
 
@@ -32,11 +31,8 @@ export async function rewriteFiles(
   destination: FileDestination,
   origin: FileOrigin = storeOrigin(destination),
 ): Promise<RewriteResult> {
-  const module = await loadParquet(PARQUET_HINT)
   const observer = new ValueObserver(columns)
-  const output = new PartitionFiles(module, columns, destination, isUnpartitioned)
-  const needsColumns = (): boolean =>
-    observer.hasNews && !isSameColumns(columns, evolveColumns(columns, columns.lastColumnId, observer.take()).columns)
+  const output = new PartitionFiles(await loadParquetWriter(), columns, destination, isUnpartitioned)
   for (;;) {
     let misfitChange = 0
     for (const file of files) {
@@ -56,7 +52,7 @@ export async function rewriteFiles(
             if (route !== null) output.add(route, cells)
             if (output.hasClosed) await output.uploadClosed()
           }
-          if (needsColumns()) return false
+          if (observer.needsColumns(columns.lastColumnId)) return false
         }
         misfitChange += rows.misfitChange
         return true

@@ -2,13 +2,12 @@
 import { type DataFile, DELETE_PATH_FIELD_ID, type Partition, TIMESTAMP_FIELD_ID } from '@stratalog/iceberg/write'
 import type { DataObject } from '@stratalog/registry'
 import { ParquetColumn } from '../../replay/columnar/parquet-column.ts'
-import { loadParquet } from '../../replay/columnar/parquet-file.ts'
 import { parquetSchema } from '../../replay/columnar/parquet-schema.ts'
 import type { TableField } from '../../replay/columnar/table-type.ts'
 import { EntryList } from '../columns/key-entries.ts'
-import { BufferedFile, type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { BufferedFile, type FileDestination, loadParquetWriter } from './buffered-file.ts'
 import { type FilledRows, type FillRequest, fillRows } from './fill-rows.ts'
-import { leafColumnsOf } from './leaf-columns.ts'
+import { leafColumnsOf, schemaTreeOf } from './leaf-columns.ts'
 import { type FileOrigin, type FileReference, storeOrigin, withStoredFile } from './stored-file.ts'
 
 interface DeleteRequest {
@@ -131,9 +130,11 @@ async function writeDeletes(request: DeleteRequest, destination: FileDestination
   const schema = parquetSchema(DELETE_FIELDS).map((element, index) =>
     index === 0 ? element : { ...element, repetition_type: 'REQUIRED' as const },
   )
-  const file = new BufferedFile(await loadParquet(PARQUET_HINT), schema, layout, partition)
+  const file = new BufferedFile(await loadParquetWriter(), schema, layout, partition)
   const context = { ...file.parquet.encoding, sizeBytes: 0 }
-  const columns = leafColumnsOf(schema).map(({ element, position }) => new ParquetColumn(context, element, position))
+  const columns = leafColumnsOf(schemaTreeOf(schema)).map(
+    ({ element, position }) => new ParquetColumn(context, element, position),
+  )
   for (const row of rows) {
     columns[0]!.add(path, 0)
     columns[1]!.add(row, 0)

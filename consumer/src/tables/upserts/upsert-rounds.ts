@@ -160,11 +160,6 @@ export class UpsertRounds {
     return loadView(storage, metadata, this.#parts.runRowTask)
   }
 
-  /** Calls must not overlap. */
-  apply(base: TableView, round: UpsertRound): Promise<AppliedRound> {
-    return this.#apply(base, round, round.isBehind)
-  }
-
   /** Prepares the search for a view's rows. It ends with the next round. */
   async rowsOf(view: TableView, columns: TableColumns): Promise<SourceRows> {
     await this.keys.follow(view, columns.fields.find(({ name }) => name === POSITION_FIELD)?.id)
@@ -229,8 +224,11 @@ export class UpsertRounds {
     return { ...view, sources }
   }
 
-  /** @param mayShorten whether partitions that are ahead of the others may stop early. */
-  async #apply(base: TableView, round: UpsertRound, mayShorten: boolean): Promise<AppliedRound> {
+  /**
+   * Calls must not overlap.
+   * @param mayShorten whether partitions that are ahead of the others may stop early.
+   */
+  async apply(base: TableView, round: UpsertRound, mayShorten: boolean = round.isBehind): Promise<AppliedRound> {
     const { baseVersion, unfinished, isBehind, logRanges } = round
     const { encoded, heldAt } = await this.#encode(round)
     const changes = joinChanges(encoded.changes)
@@ -244,11 +242,8 @@ export class UpsertRounds {
     const early = findEarlyChanges(changes.entries, mayShorten ? resolution.withoutLocalSource : [], unfinished)
     if (early.size > 0) {
       const request = { ...round.request, tasks: tasksUntil(round.request, early), columns: encoded.columns }
-      const shorter = await this.#apply(
-        base,
-        { ...round, request, unfinished: [...unfinished, ...early.keys()], isCaughtUp: false },
-        false,
-      )
+      const rest = { unfinished: [...unfinished, ...early.keys()], isCaughtUp: false }
+      const shorter = await this.apply(base, { ...round, request, ...rest }, false)
       return { ...shorter, heldAt: new Map([...early, ...shorter.heldAt]) }
     }
     const filled = await this.#fill(resolution, encoded.columns, baseVersion)
@@ -349,24 +344,11 @@ export class UpsertRounds {
       logStart = Math.max(logStart, ...read.deleted.map(({ endOffset }) => endOffset))
       await logged.mark(tasks[0]![0]!, read.changes[0]!.entries)
     }
-    const kept = await this.#deleteWhere(
-      own,
-      baseVersion,
-      (entries, at, file) => entries[at + OFFSET]! >= logStart && !logged.has(file, entries[at + ROW]!),
-    )
-    return [...files.filter((file) => partitionOf(file) !== log.partition), ...kept]
-  }
-
-  async #deleteWhere(
-    files: readonly LiveFile[],
-    baseVersion: number,
-    test: (entries: Float64Array, at: number, file: LiveFile) => boolean,
-  ): Promise<LiveFile[]> {
-    const remaining: LiveFile[] = []
-    for (const file of files) {
+    const remaining = files.filter((file) => partitionOf(file) !== log.partition)
+    for (const file of own) {
       const rows: number[] = []
       await this.keys.scan(file, null, (entries, at) => {
-        if (test(entries, at, file)) rows.push(entries[at + ROW]!)
+        if (entries[at + OFFSET]! >= logStart && !logged.has(file, entries[at + ROW]!)) rows.push(entries[at + ROW]!)
       })
       remaining.push(...(await this.#deleteRows(file, rows, baseVersion)))
     }

@@ -41,39 +41,35 @@ export async function adoptTable(client: Client, topic: string, from: AdoptionPo
   const { topicId, location, partitions, mode, envelope } = await client.admin.tables.describe(topic)
   if (location === null)
     throw new StratalogError('TOPIC_AUTHORIZATION_FAILED', `adopting a table needs Read on ${topic}`)
-  const table = openTableContext(parseTableLocation(location), () => Number.POSITIVE_INFINITY)
-  try {
-    const base = await loadHead(table.store)
-    if (base === null) throw new StratalogError('TABLE_NOT_FOUND', `there is no table at ${table.url}`)
-    const previous = checkLocation(table, base)
-    checkMode(table, base, { mode, envelope })
-    if (previous.topicId === topicId && from !== 'checkpoint') {
-      throw new StratalogError('INVALID_REQUEST', `the table at ${table.url} already belongs to this topic ${topic}`, {
-        hint: 'To build it again, set table.location to an empty location.',
-      })
-    }
-    const log = clusterLog(client, () => ({ topic, topicId, partitionCount: partitions.length }), undefined)
-    const ends = (await log.ends()).map((end) => {
-      if (end instanceof StratalogError) throw end
-      return end
+  await using table = openTableContext(parseTableLocation(location), () => Number.POSITIVE_INFINITY)
+  const base = await loadHead(table.store)
+  if (base === null) throw new StratalogError('TABLE_NOT_FOUND', `there is no table at ${table.url}`)
+  const previous = checkLocation(table, base)
+  checkMode(table, base, { mode, envelope })
+  if (previous.topicId === topicId && from !== 'checkpoint') {
+    throw new StratalogError('INVALID_REQUEST', `the table at ${table.url} already belongs to this topic ${topic}`, {
+      hint: 'To build it again, set table.location to an empty location.',
     })
-    const newStarts = from === 'checkpoint' ? await findNewRecords(client, topic, ends.length, table, base) : []
-    const checkpoint = {
-      ...continueAt(previous, ends, newStarts, from, table.nowMs()),
-      topic,
-      topicId,
-      trails: [],
-      completeAtMs: null,
-    }
-    if ((await append(table, base, async () => ({ files: [], checkpoint, schema: null }))) === null) {
-      throw new StratalogError('OUTPUT_IN_USE', `another writer has just committed to the table at ${table.url}`, {
-        hint: `If it writes the topic ${previous.topic}, unset that topic's table.location first. Then try again.`,
-      })
-    }
-    return { url: table.url, previous: { topic: previous.topic, topicId: previous.topicId }, checkpoint }
-  } finally {
-    await table.store.close()
   }
+  const log = clusterLog(client, () => ({ topic, topicId, partitionCount: partitions.length }), undefined)
+  const ends = (await log.ends()).map((end) => {
+    if (end instanceof StratalogError) throw end
+    return end
+  })
+  const newStarts = from === 'checkpoint' ? await findNewRecords(client, topic, ends.length, table, base) : []
+  const checkpoint = {
+    ...continueAt(previous, ends, newStarts, from, table.nowMs()),
+    topic,
+    topicId,
+    trails: [],
+    completeAtMs: null,
+  }
+  if ((await append(table, base, async () => ({ files: [], checkpoint, schema: null }))) === null) {
+    throw new StratalogError('OUTPUT_IN_USE', `another writer has just committed to the table at ${table.url}`, {
+      hint: `If it writes the topic ${previous.topic}, unset that topic's table.location first. Then try again.`,
+    })
+  }
+  return { url: table.url, previous: { topic: previous.topic, topicId: previous.topicId }, checkpoint }
 }
 
 /** @param newStarts for each partition, an offset from which the table is known to lack the records. */

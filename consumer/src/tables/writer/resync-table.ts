@@ -67,7 +67,7 @@ export async function resyncTable(client: Client, topic: string, options: Resync
     const hint = 'To rebuild it, set table.location to an empty location.'
     throw new StratalogError('INVALID_REQUEST', `the table of ${topic} is an append table`, { topic, hint })
   }
-  const table = openTableContext(parseTableLocation(info.location), () => Number.POSITIVE_INFINITY)
+  await using table = openTableContext(parseTableLocation(info.location), () => Number.POSITIVE_INFINITY)
   /** A running writer may overtake this one, and do the same work. */
   const catchUp = async (): Promise<{ head: TableHead; error: StratalogError | null }> => {
     const run = runTableWriter(client, { ...writerOptions, topics: [topic], once: true, onIncomplete: 'ignore' })
@@ -76,22 +76,18 @@ export async function resyncTable(client: Client, topic: string, options: Resync
     if (head === null) throw error ?? new StratalogError('TABLE_NOT_FOUND', `there is no table at ${table.url}`)
     return { head, error }
   }
-  try {
-    if (info.partitions.length > 1 && info.envelope === 'debezium' && !accepts) await delay(SETTLING_MS)
-    const before = await catchUp()
-    const snapshots = accepts ? new Map() : usableSnapshots(before.head, before.error)
-    const { plan, request } = await planResync({ client, info, table, head: before.head }, snapshots, accepts)
-    await confirm(plan)
-    const isRequested = await requestResync(table, request)
-    const { head, error } = await catchUp()
-    if (sourcesOf(head.metadata).resyncId === request.id)
-      return { rowCount: summarizeTable(head).rowCount, divergence: divergenceOf(head.metadata), writerError: error }
-    const cause = error ?? new StratalogError('OUTPUT_IN_USE', `other writers keep committing to ${table.url}`)
-    const hint = `The request is stored, and the table's writer applies it at its next commit. ${cause.hint}`
-    throw isRequested ? new StratalogError(cause.code, cause.message, { topic, hint, cause }) : cause
-  } finally {
-    await table.store.close()
-  }
+  if (info.partitions.length > 1 && info.envelope === 'debezium' && !accepts) await delay(SETTLING_MS)
+  const before = await catchUp()
+  const snapshots = accepts ? new Map() : usableSnapshots(before.head, before.error)
+  const { plan, request } = await planResync({ client, info, table, head: before.head }, snapshots, accepts)
+  await confirm(plan)
+  const isRequested = await requestResync(table, request)
+  const { head, error } = await catchUp()
+  if (sourcesOf(head.metadata).resyncId === request.id)
+    return { rowCount: summarizeTable(head).rowCount, divergence: divergenceOf(head.metadata), writerError: error }
+  const cause = error ?? new StratalogError('OUTPUT_IN_USE', `other writers keep committing to ${table.url}`)
+  const hint = `The request is stored, and the table's writer applies it at its next commit. ${cause.hint}`
+  throw isRequested ? new StratalogError(cause.code, cause.message, { topic, hint, cause }) : cause
 }
 
 interface Target {

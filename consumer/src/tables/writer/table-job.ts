@@ -10,7 +10,7 @@ import { columnsOfTable } from '../columns/table-columns.ts'
 import type { FilePool } from '../files/file-pool.ts'
 import { DiskKeyCache } from '../files/key-cache.ts'
 import type { RoundLimits } from './plan-round.ts'
-import { openTableContext } from './table-context.ts'
+import { type OpenTable, openTableContext } from './table-context.ts'
 import type { TableEvent } from './table-events.ts'
 import { TableSync } from './table-sync.ts'
 import { clusterLog } from './topic-log.ts'
@@ -49,7 +49,7 @@ export class TableJob {
   readonly #controller = new AbortController()
   readonly #keyCache = new DiskKeyCache()
   readonly #sync: TableSync
-  readonly #closeStore: () => Promise<void>
+  readonly #table: OpenTable
   readonly #mirror: CatalogMirror
   readonly #errors: Record<Step, StratalogError | null> = { round: null, catalog: null, maintenance: null }
   #mirroring: Promise<void> | null = null
@@ -67,7 +67,7 @@ export class TableJob {
     const table = openTableContext(location, () => this.assignment.snapshotRetentionMs)
     this.assignment = assignment
     this.#onEvent = onEvent
-    this.#closeStore = () => table.store.close()
+    this.#table = table
     const setting = (): string => this.assignment.catalog
     this.#mirror = new CatalogMirror({ client: catalog, table, topic: assignment.topic, setting, signal })
     this.#sync = new TableSync({
@@ -109,12 +109,9 @@ export class TableJob {
       if (outcome === 'behind') continue
       const backoffMs = backoffDelayMs(failureCount, ROUND_BACKOFF, Math.random)
       const retryAtMs = failureCount === 0 ? Number.POSITIVE_INFINITY : performance.now() + backoffMs
-      await this.#waitUntil(() => {
-        const dueMs = startMs + this.assignment.commitIntervalMs
-        // Beside a partition that is unavailable, the others keep their interval.
-        if (outcome === 'current') return Math.min(dueMs, retryAtMs)
-        return retryAtMs
-      })
+      // Beside a partition that is unavailable, the others keep their interval.
+      const dueMs = (): number => (outcome === 'current' ? startMs + this.assignment.commitIntervalMs : Infinity)
+      await this.#waitUntil(() => Math.min(dueMs(), retryAtMs))
     }
     await Promise.all([this.#maintenance, this.#mirroring])
   }
@@ -135,7 +132,7 @@ export class TableJob {
   async stop(): Promise<void> {
     this.#controller.abort()
     await this.#keyCache.close()
-    await this.#closeStore()
+    await this.#table.store.close()
   }
 
   /** After a failure, the next round tries again. */
@@ -204,11 +201,9 @@ export class TableJob {
 
   async #waitUntil(dueMs: () => number): Promise<void> {
     const { signal } = this.#controller
-    for (
-      let leftMs = dueMs() - performance.now();
-      leftMs > 0 && !signal.aborted;
-      leftMs = dueMs() - performance.now()
-    ) {
+    while (!signal.aborted) {
+      const leftMs = dueMs() - performance.now()
+      if (leftMs <= 0) return
       // The delay rejects only if the job is stopped.
       await delay(Math.min(leftMs, WAIT_STEP_MS), signal).catch(() => {})
     }

@@ -4,9 +4,8 @@ import { asStratalogError, mapConcurrently, type StratalogError } from '@stratal
 import { whenAborted } from '@stratalog/proto/waiting'
 import { connectSchemaRegistry } from '@stratalog/registry/client'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
-import { loadParquet } from '../../replay/columnar/parquet-file.ts'
 import { CatalogClient } from '../catalog/catalog-client.ts'
-import { PARQUET_HINT } from '../files/buffered-file.ts'
+import { loadParquetWriter } from '../files/buffered-file.ts'
 import { FilePool } from '../files/file-pool.ts'
 import { loadParquetReader } from '../files/parquet-pages.ts'
 import { TableJob, type TableJobParts } from './table-job.ts'
@@ -44,7 +43,7 @@ export class TableJobs implements AsyncDisposable {
   /** Errors: UNSUPPORTED_FORMAT if a package is missing; INVALID_CONFIG for the registry. */
   static async open(client: Client, settings: WriterSettings): Promise<TableJobs> {
     if (settings.schemaRegistry !== undefined) connectSchemaRegistry(settings.schemaRegistry)
-    await Promise.all([loadParquet(PARQUET_HINT), loadParquetReader()])
+    await Promise.all([loadParquetWriter(), loadParquetReader()])
     return new TableJobs(client, settings)
   }
 

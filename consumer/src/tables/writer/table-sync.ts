@@ -231,10 +231,13 @@ export class TableSync {
     return head
   }
 
-  /** Merges some of the small files. Returns the new head; null if nothing was merged. */
-  async merge(base: TableHead): Promise<TableHead | null> {
+  /**
+   * Merges some of the small files. Returns the new head; null if nothing was merged.
+   * @param purgeUntilMs see {@link UpsertMaintenance.merge}.
+   */
+  async merge(base: TableHead, purgeUntilMs?: number): Promise<TableHead | null> {
     const head = isUpsert(base)
-      ? await this.#maintainInTurn(base, (latest) => this.#upsertMaintenance.merge(latest))
+      ? await this.#maintainInTurn(base, (latest) => this.#upsertMaintenance.merge(latest, purgeUntilMs))
       : await this.#merger.merge(base)
     if (head !== null) this.#parts.onEvent({ type: 'merged', topic: this.#parts.topic.topic, version: head.version })
     return head
@@ -242,14 +245,11 @@ export class TableSync {
 
   /** Writes the files of an upsert table again that have kept deleted rows for long enough. Returns the latest known head. */
   async #purge(base: TableHead): Promise<TableHead> {
-    const { topic, table, onEvent } = this.#parts
+    const { table } = this.#parts
     const untilMs = table.nowMs() - Math.min(table.snapshotRetentionMs(), PURGE_DELAY_MS_MAX)
-    for (let head = base; ;) {
-      const next = await this.#maintainInTurn(head, (latest) => this.#upsertMaintenance.merge(latest, untilMs))
-      if (next === null) return head
-      head = next
-      onEvent({ type: 'merged', topic: topic.topic, version: head.version })
-    }
+    let head = base
+    for (let next: TableHead | null = base; next !== null; next = await this.merge(head, untilMs)) head = next
+    return head
   }
 
   /** Purges deleted rows, expires snapshots, and deletes the files that are no longer needed. */
@@ -326,27 +326,21 @@ export class TableSync {
     const { version, metadata } = base
     const { topic, table, log, limits, encode } = this.#parts
     const committed = columnsOfTable(metadata)
+    const mode = tableModeOf(metadata)
     const request = {
       tasks: planned.tasks,
       parallelism: limits.taskCount,
-      columns: this.#configured(committed, tableModeOf(metadata)),
+      columns: this.#configured(committed, mode),
       committedId: committed.lastColumnId,
       onDeleted: 'skip',
     } as const
     const foundAtMs = table.nowMs()
     const unused = { ...BUILT_IN_COLUMNS, lastColumnId: committed.lastColumnId }
     const parts = { rounds: this.#upserts, table, log, limits: upsertLimitsOf(limits), base, checkpoint, foundAtMs }
-    const {
-      encoded,
-      plan,
-      counts = checkpoint,
-      ...upserted
-    }: RoundFiles = isUpsert(base)
-      ? await new UpsertCommit(
-          { ...parts, emptyColumns: this.#configured(unused, tableModeOf(metadata)) },
-          planned,
-        ).write(request)
+    const written: RoundFiles = isUpsert(base)
+      ? await new UpsertCommit({ ...parts, plan: planned, emptyColumns: this.#configured(unused, mode) }).write(request)
       : { encoded: await encodeTopic(request, (task) => encode(task, version)), plan: planned }
+    const { encoded, plan, counts = checkpoint, ...upserted } = written
     const trails = await extendTrails(log, checkpoint, plan.advances, encoded.trails)
     // What compaction had removed before the backfill, the table never had, unless a key's previous partition has it.
     const isBackfill = checkTopic(table, base, topic).completeAtMs === null
@@ -381,21 +375,17 @@ export class TableSync {
     const { onEvent } = this.#parts
     const { topic } = this.#parts.topic
     const { unresolvedCount = 0, keylessCount = 0 } = written.findings ?? {}
+    const rowCountOf = (some: typeof files): number => some.reduce((sum, { rowCount }) => sum + rowCount, 0)
     if (unresolvedCount > 0) onEvent({ type: 'unavailable', topic, rowCount: unresolvedCount })
     for (const gap of gaps) onEvent({ type: 'gap', topic, gap })
     const unpartitioned = files.filter(({ partition }) => Object.keys(partition).length === 0)
-    if (unpartitioned.length > 0 && partitionFieldsOf(columnsOfTable(metadata)).length > 0) {
-      onEvent({
-        type: 'unpartitioned',
-        topic,
-        rowCount: unpartitioned.reduce((sum, { rowCount }) => sum + rowCount, 0),
-      })
-    }
+    if (unpartitioned.length > 0 && partitionFieldsOf(columnsOfTable(metadata)).length > 0)
+      onEvent({ type: 'unpartitioned', topic, rowCount: rowCountOf(unpartitioned) })
     onEvent({
       type: 'committed',
       topic,
       version,
-      rowCount: files.reduce((sum, { rowCount }) => sum + rowCount, 0),
+      rowCount: rowCountOf(files),
       fileCount: files.length,
       rejectedCount: checkpoint.rejectedCount - before.rejectedCount - keylessCount,
       misfitCount: checkpoint.misfitCount - before.misfitCount - unresolvedCount,

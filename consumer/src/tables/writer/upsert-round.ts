@@ -36,6 +36,7 @@ export interface UpsertCommitParts {
   readonly limits: RoundLimits
   readonly base: TableHead
   readonly checkpoint: Checkpoint
+  readonly plan: RoundPlan
   /** Those of a new table, with ids that the table has not used. */
   readonly emptyColumns: TableColumns
   /** The time of the round's gaps. */
@@ -55,16 +56,13 @@ interface Draft {
 
 export class UpsertCommit {
   readonly #parts: UpsertCommitParts
-  readonly #plan: RoundPlan
 
-  constructor(parts: UpsertCommitParts, plan: RoundPlan) {
+  constructor(parts: UpsertCommitParts) {
     this.#parts = parts
-    this.#plan = plan
   }
 
   async write(given: EncodeTopicRequest): Promise<RoundFiles> {
-    const { rounds, table, base: head, checkpoint, foundAtMs } = this.#parts
-    const plan = this.#plan
+    const { rounds, table, base: head, checkpoint, foundAtMs, plan } = this.#parts
     const base = await rounds.load(table, head.metadata)
     let draft: Draft = { view: base, request: { ...given, upsert: tableModeOf(head.metadata).envelope } }
     let losses = lossesOf(plan, checkpoint)
@@ -100,7 +98,7 @@ export class UpsertCommit {
     return {
       request: { ...request, tasks: plan.tasks },
       baseVersion: base.version,
-      gaps: [...checkpoint.gaps, ...this.#plan.gaps],
+      gaps: [...checkpoint.gaps, ...this.#parts.plan.gaps],
       unfinished: unfinishedOf(plan),
       hasMovedKeys: log.hasMovedKeys,
       isBehind: plan.isBehind,
@@ -139,7 +137,7 @@ export class UpsertCommit {
   #canRollBack(losses: readonly Loss[]): boolean {
     const isWhole = ({ cause, partition }: Loss): boolean =>
       cause === 'truncated' && this.#ends[partition]!.logStartOffset === 0
-    return this.#plan.error === null && losses.every(isWhole)
+    return this.#parts.plan.error === null && losses.every(isWhole)
   }
 
   /** Undoes the records that the log has lost. */
@@ -156,7 +154,7 @@ export class UpsertCommit {
   async #reread(start: Draft, startOffsets: readonly number[]): Promise<Draft> {
     const { rounds, log, limits, checkpoint } = this.#parts
     const ends = this.#ends.map((end, partition) => {
-      const advance = this.#plan.advances.find((each) => each.partition === partition)
+      const advance = this.#parts.plan.advances.find((each) => each.partition === partition)
       const offset = Math.max(advance?.startOffset ?? nextOffsetOf(checkpoint, partition), end.logStartOffset)
       return { ...end, visibleEnd: Math.min(offset, end.visibleEnd), stableEnd: offset, highWatermark: offset }
     })
@@ -189,7 +187,7 @@ export class UpsertCommit {
 
   /** Only for a plan without an error. */
   get #ends(): readonly PartitionEnd[] {
-    return this.#plan.ends as readonly PartitionEnd[]
+    return this.#parts.plan.ends as readonly PartitionEnd[]
   }
 }
 
