@@ -71,45 +71,21 @@ export class TopicCopier {
    */
   async copy(topics: readonly PlannedImport[], isFinal: boolean): Promise<Map<PlannedImport, unknown>> {
     const failures = new Map<PlannedImport, unknown>()
-    const forEach = <Item>(
-      items: readonly Item[],
-      count: number,
-      topicOf: (item: Item) => PlannedImport,
-      step: (item: Item) => Promise<void>,
-    ) =>
-      mapConcurrently(items, count, async (item) => {
-        if (!failures.has(topicOf(item))) await step(item).catch((error: unknown) => failures.set(topicOf(item), error))
-      })
+    const attempt = async (topic: PlannedImport, step: () => Promise<unknown>): Promise<void> => {
+      if (!failures.has(topic)) await step().catch((error: unknown) => failures.set(topic, error))
+    }
+    const forEachTopic = (step: (topic: PlannedImport) => Promise<unknown>): Promise<unknown> =>
+      mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => attempt(topic, () => step(topic)))
     const startMs = Date.now()
     const tasks: Task[] = []
-    await forEach(
-      topics,
-      REQUESTS_IN_FLIGHT_MAX,
-      (each) => each,
-      async (planned) => void tasks.push(...(await this.#tasksOf(planned, isFinal))),
-    )
-    this.#report(
-      0,
-      tasks.reduce((sum, { bounds, position }) => sum + bounds.stableOffset - position, -this.#progress.lag),
-    )
-    await forEach(
-      tasks,
-      this.#options.parallelism,
-      ({ planned }) => planned,
-      (task) => this.#copyPartition(task),
-    )
-    const compacted = topics.filter(({ tombstoneMs }) => tombstoneMs !== null)
-    await forEach(
-      compacted,
-      REQUESTS_IN_FLIGHT_MAX,
-      (each) => each,
-      async ({ source }) => {
-        await this.#stage.writeNote(source.name, {
-          ...(await this.#stage.readNote(source.name))!,
-          caughtUpAtMs: startMs,
-        })
-      },
-    )
+    await forEachTopic(async (planned) => tasks.push(...(await this.#tasksOf(planned, isFinal))))
+    const lag = tasks.reduce((sum, { bounds, position }) => sum + bounds.stableOffset - position, 0)
+    this.#report(0, lag - this.#progress.lag)
+    const { parallelism } = this.#options
+    await mapConcurrently(tasks, parallelism, (task) => attempt(task.planned, () => this.#copyPartition(task)))
+    await forEachTopic(async ({ source, tombstoneMs }) => {
+      if (tombstoneMs !== null) await this.#stage.updateNote(source.name, { caughtUpAtMs: startMs })
+    })
     return failures
   }
 

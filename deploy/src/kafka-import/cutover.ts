@@ -15,7 +15,7 @@ import type { TopicCopier } from './copy-topics.ts'
 import { type AllBounds, endsOf, findActivity, listed, readBounds } from './import-checks.ts'
 import { findTopic, type ImportContext, type PlannedImport, selectSource, type TargetTopic } from './import-plan.ts'
 import type { SourceBounds } from './kafka-cluster.ts'
-import { isKafkaError } from './kafka-error.ts'
+import { fallbackOnKafka } from './kafka-error.ts'
 import { PartitionReader } from './partition-reader.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
 import { digestOf } from './stage.ts'
@@ -28,58 +28,39 @@ type GroupOffset = SourceGroup['offsets'][number]
  * Remembers the offsets, ACLs and quotas that cutovers have written. They may have been changed or removed in the target
  * since, which a later run must not undo.
  */
-class WrittenState {
-  readonly #context: ImportContext
-  readonly #digests: Set<string>
-  /** In the target. A topic that is imported again needs its offsets again. */
-  readonly #topicIds: ReadonlyMap<string, string | undefined>
-
-  private constructor(context: ImportContext, digests: Set<string>, topicIds: ReadonlyMap<string, string | undefined>) {
-    this.#context = context
-    this.#digests = digests
-    this.#topicIds = topicIds
-  }
-
-  static async read(context: ImportContext, topics: readonly PlannedImport[]): Promise<WrittenState> {
-    const { client, kafka, stage, target } = context
-    const idOf = async ({ source: { name } }: PlannedImport) =>
-      [name, (await findTopic(client, name, kafka.signal))?.topicId.toString('hex')] as const
-    const topicIds = new Map(await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, idOf))
-    return new WrittenState(context, new Set(await stage.readDigests(target.foundingId)), topicIds)
-  }
-
+interface WrittenState {
   /** Omits the group with the empty id, which only Kafka accepts. */
-  newOffsets(groups: readonly SourceGroup[]): SourceGroup[] {
-    return groups
-      .filter(({ groupId }) => groupId !== '')
-      .map((group) => ({ ...group, offsets: group.offsets.filter((each) => this.#isNew(this.#itemOf(group, each))) }))
-  }
+  newOffsets(groups: readonly SourceGroup[]): SourceGroup[]
+  newAccess(access: SourceAccess): SourceAccess
+  addOffsets(groups: readonly SourceGroup[]): Promise<void>
+  addAccess(access: SourceAccess): Promise<void>
+}
 
-  newAccess(access: SourceAccess): SourceAccess {
-    const isNew = (item: object): boolean => this.#isNew(item)
-    return { ...access, acls: access.acls.filter(isNew), quotas: access.quotas.filter(isNew) }
+async function readWrittenState(context: ImportContext, topics: readonly PlannedImport[]): Promise<WrittenState> {
+  const { client, kafka, stage, target } = context
+  const idOf = async ({ source: { name } }: PlannedImport) =>
+    [name, (await findTopic(client, name, kafka.signal))?.topicId.toString('hex')] as const
+  // In the target. A topic that is imported again needs its offsets again.
+  const topicIds = new Map(await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, idOf))
+  const digests = new Set(await stage.readDigests(target.foundingId))
+  const itemOf = ({ groupId }: SourceGroup, offset: GroupOffset): object => ({
+    groupId,
+    topicId: topicIds.get(offset.topic),
+    ...offset,
+  })
+  const isNew = (item: object): boolean => !digests.has(digestOf(item))
+  const add = async (items: readonly object[]): Promise<void> => {
+    for (const item of items) digests.add(digestOf(item))
+    await stage.writeDigests(target.foundingId, [...digests])
   }
-
-  addOffsets(groups: readonly SourceGroup[]): Promise<void> {
-    return this.#add(groups.flatMap((group) => group.offsets.map((each) => this.#itemOf(group, each))))
-  }
-
-  addAccess({ acls, quotas }: SourceAccess): Promise<void> {
-    return this.#add([...acls, ...quotas])
-  }
-
-  #itemOf({ groupId }: SourceGroup, offset: GroupOffset): object {
-    return { groupId, topicId: this.#topicIds.get(offset.topic), ...offset }
-  }
-
-  #isNew(item: object): boolean {
-    return !this.#digests.has(digestOf(item))
-  }
-
-  async #add(items: readonly object[]): Promise<void> {
-    const { stage, target } = this.#context
-    for (const item of items) this.#digests.add(digestOf(item))
-    await stage.writeDigests(target.foundingId, [...this.#digests])
+  return {
+    newOffsets: (groups) =>
+      groups
+        .filter(({ groupId }) => groupId !== '')
+        .map((group) => ({ ...group, offsets: group.offsets.filter((each) => isNew(itemOf(group, each))) })),
+    newAccess: (access) => ({ ...access, acls: access.acls.filter(isNew), quotas: access.quotas.filter(isNew) }),
+    addOffsets: (groups) => add(groups.flatMap((group) => group.offsets.map((each) => itemOf(group, each)))),
+    addAccess: ({ acls, quotas }) => add([...acls, ...quotas]),
   }
 }
 
@@ -113,7 +94,7 @@ export async function cutOver(context: ImportContext, plan: ImportPlan, options:
   const { signal } = kafka
   const topics = plan.topics.filter(({ isImported }) => !isImported)
   await assertIdle(context, plan, 'nothing was changed in the target')
-  const earlier = await WrittenState.read(context, plan.topics)
+  const earlier = await readWrittenState(context, plan.topics)
   await assertNoMembers(context, earlier.newOffsets(plan.groups))
   for (const failure of (await options.copier.copy(topics, true)).values()) throw failure
   await delay(Math.max(0, plan.boundsMs + IDLE_MS - performance.now()), signal)
@@ -131,9 +112,9 @@ export async function cutOver(context: ImportContext, plan: ImportPlan, options:
   for (const { source } of topics) {
     const topicId = (await findTopic(client, source.name, signal))!.topicId.toString('hex')
     const imported = { topicId, endOffsets: endsOf(plan.bounds.get(source.name)!) }
-    await stage.writeNote(source.name, { ...(await stage.readNote(source.name))!, imported })
+    await stage.updateNote(source.name, { imported })
   }
-  const written = await WrittenState.read(context, plan.topics)
+  const written = await readWrittenState(context, plan.topics)
   assertVerified(listed('these groups lack offsets:', await writeGroups(context, written.newOffsets(groups))))
   await written.addOffsets(groups)
   const rejected = await writeAccess(context, written.newAccess(plan.access))
@@ -163,12 +144,10 @@ async function assertIdle(
 ): Promise<readonly SourceGroup[]> {
   const { topics, groups } = await selectSource(context)
   const planned = new Set(plan.topics.map(({ source }) => source.topicId))
+  const added = topics.flatMap(({ source }) => (planned.has(source.topicId) ? [] : source.name))
   const activity = [
     ...findActivity(plan.bounds, await readBounds(context, topics), groups),
-    ...listed(
-      'these topics are new:',
-      topics.flatMap(({ source }) => (planned.has(source.topicId) ? [] : source.name)),
-    ),
+    ...listed('these topics are new:', added),
   ]
   if (activity.length === 0) return groups
   const hint = `${consequence}; stop those clients or --exclude their topics, and run the command again. --follow copies while Kafka is in use`
@@ -220,11 +199,9 @@ async function verifyPartition(
   const firstOffset = Math.max(startOffset, logStartOffset)
   for (const offset of new Set([firstOffset, Math.floor((firstOffset + endOffset) / 2), lastRecordOffset])) {
     if (offset < firstOffset || offset >= endOffset) continue
-    const differing = await findDifference(context, topic, partition, offset, endOffset).catch((failure: unknown) => {
-      // Retention has deleted the sample meanwhile.
-      if (isKafkaError(failure, 'OFFSET_OUT_OF_RANGE')) return undefined
-      throw failure
-    })
+    // Retention may have deleted the sample meanwhile.
+    const ifDeleted = fallbackOnKafka(['OFFSET_OUT_OF_RANGE'], undefined)
+    const differing = await findDifference(context, topic, partition, offset, endOffset).catch(ifDeleted)
     if (differing !== undefined) return `offset ${differing} of ${name} differs from Kafka`
   }
   return null

@@ -12,7 +12,7 @@ import { catchUpWithCluster } from '../backup/registry-copies.ts'
 import { TIERING_KEY } from '../backup/tiering-settings.ts'
 import type { ImportContext, PlannedImport, TargetTopic } from './import-plan.ts'
 import type { SourceBounds } from './kafka-cluster.ts'
-import { isKafkaError, KafkaError } from './kafka-error.ts'
+import { fallbackOnKafka, KafkaError } from './kafka-error.ts'
 import { PartitionReader } from './partition-reader.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
 
@@ -83,13 +83,12 @@ async function readObstacle(
 export function findActivity(before: AllBounds, after: AllBounds, groups: readonly SourceGroup[]): string[] {
   const topicsWith = (test: (bounds: readonly SourceBounds[], name: string) => boolean): string[] =>
     [...after].flatMap(([name, bounds]) => (test(bounds, name) ? name : []))
+  const hasMoved = (bounds: readonly SourceBounds[], name: string): boolean =>
+    String(endsOf(bounds)) !== String(endsOf(before.get(name) ?? []))
   const groupsWith = (field: 'hasMembers' | 'isPending'): string[] =>
     groups.flatMap((group) => (group[field] ? group.groupId : []))
   return [
-    ...listed(
-      'producers are writing to',
-      topicsWith((bounds, name) => String(endsOf(bounds)) !== String(endsOf(before.get(name) ?? []))),
-    ),
+    ...listed('producers are writing to', topicsWith(hasMoved)),
     ...listed('transactions are open in', [
       ...topicsWith((bounds) => bounds.some((each) => each.stableOffset < each.endOffset)),
       ...groupsWith('isPending'),
@@ -99,24 +98,24 @@ export function findActivity(before: AllBounds, after: AllBounds, groups: readon
 }
 
 export function findDifferences(topics: readonly TargetTopic[], groups: readonly SourceGroup[]): string[] {
-  const namesOf = (test: (topic: TargetTopic) => unknown): string[] =>
-    topics.flatMap((topic) => (!topic.isImported && test(topic) ? topic.source.name : []))
+  const listedIf = (text: string, test: (topic: TargetTopic) => unknown): string[] => {
+    const names = topics.flatMap((topic) => (!topic.isImported && test(topic) ? topic.source.name : []))
+    return listed(text, names)
+  }
   const settingOf = ({ sourceConfigs }: TargetTopic, key: string): string | undefined =>
     sourceConfigs.find((each) => each.key === key)?.value
   return [
-    ...listed(
+    ...listedIf(
       'retention counts from the import, so old records stay longer in',
-      namesOf(
-        (topic) => settingOf(topic, 'retention.ms') !== '-1' && settingOf(topic, 'cleanup.policy')?.includes('delete'),
-      ),
+      (topic) => settingOf(topic, 'retention.ms') !== '-1' && settingOf(topic, 'cleanup.policy')?.includes('delete'),
     ),
-    ...listed(
+    ...listedIf(
       "a write needs a majority of the replicas, so these get the target's default replication factor:",
-      namesOf(({ replicationFactor }) => replicationFactor === undefined),
+      ({ replicationFactor }) => replicationFactor === undefined,
     ),
-    ...listed(
+    ...listedIf(
       'unclean leader election has no effect on',
-      namesOf((topic) => settingOf(topic, 'unclean.leader.election.enable') === 'true'),
+      (topic) => settingOf(topic, 'unclean.leader.election.enable') === 'true',
     ),
     ...listed(
       'these settings are not copied:',
@@ -133,17 +132,14 @@ export function findDifferences(topics: readonly TargetTopic[], groups: readonly
         }),
       ),
     ),
-    ...listed(
+    ...listedIf(
       'these topics were imported before, and are created again:',
-      namesOf(({ note, existing }) => note?.imported && existing === null),
+      ({ note, existing }) => note?.imported && existing === null,
     ),
-    ...listed(
-      'these topics become tiered:',
-      namesOf(({ isAttached }) => isAttached),
-    ),
-    ...listed(
+    ...listedIf('these topics become tiered:', ({ isAttached }) => isAttached),
+    ...listedIf(
       "these are tiered in Kafka, and get the target's default for that:",
-      namesOf((topic) => !topic.isAttached && isTiered(topic)),
+      (topic) => !topic.isAttached && isTiered(topic),
     ),
     ...listed('Kafka Streams needs group.protocol=classic for', groupsOf(groups, 'streams')),
   ]
@@ -207,10 +203,8 @@ export async function findSchemaUse(
       stableOffset - TAIL_OFFSET_COUNT,
     ]) {
       if (offset < startOffset || offset >= stableOffset) continue
-      const { chunks } = await reader.read(offset, stableOffset).catch((error: unknown) => {
-        if (isKafkaError(error, 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD')) return { chunks: [] }
-        throw error
-      })
+      const ifUnreadable = fallbackOnKafka(['OFFSET_OUT_OF_RANGE', 'INVALID_RECORD'], { chunks: [] })
+      const { chunks } = await reader.read(offset, stableOffset).catch(ifUnreadable)
       const keys: SchemaKey[][] = []
       for (const batch of chunks) for (const record of await decodeBatch(batch)) keys.push(schemaKeysOf(record))
       if (keys.flat().some((key) => typeof key === 'number' && target.state.schema(key))) colliding.add(source.name)

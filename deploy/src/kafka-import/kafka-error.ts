@@ -16,13 +16,9 @@ export class KafkaError extends CommandError {
   constructor(kind: string, message: string, hint?: string) {
     // Kafka reports a failed read of its bucket as an unknown error.
     const isRetriable = RETRIABLE_ERRORS.has(kind as KafkaErrorName) || kind === 'UNKNOWN_SERVER_ERROR'
+    const rejectedHint = kind.endsWith('AUTHORIZATION_FAILED') ? DENIED_HINT : REJECTED_HINT
     if (isRetriable) super('KAFKA_UNAVAILABLE', message, hint ?? UNAVAILABLE_HINT, EXIT_STATUS.unreachable)
-    else
-      super(
-        'KAFKA_REQUEST_REJECTED',
-        message,
-        hint ?? (kind.endsWith('AUTHORIZATION_FAILED') ? DENIED_HINT : REJECTED_HINT),
-      )
+    else super('KAFKA_REQUEST_REJECTED', message, hint ?? rejectedHint)
     this.kind = kind
     this.isRetriable = isRetriable
   }
@@ -30,6 +26,14 @@ export class KafkaError extends CommandError {
 
 export function isKafkaError(error: unknown, ...kinds: readonly KafkaErrorName[]): error is KafkaError {
   return error instanceof KafkaError && kinds.includes(error.kind as KafkaErrorName)
+}
+
+/** Returns a handler for `catch` that replaces these errors by `fallback`, and rethrows any other. */
+export function fallbackOnKafka<Fallback>(kinds: KafkaErrorName[], fallback: Fallback): (error: unknown) => Fallback {
+  return (error) => {
+    if (isKafkaError(error, ...kinds)) return fallback
+    throw error
+  }
 }
 
 /** Returns the part of a response unless it has an error. @param subject such as `the settings of orders`. */

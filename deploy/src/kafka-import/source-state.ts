@@ -20,7 +20,7 @@ import {
 } from '@stratalog/proto'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import type { KafkaCluster, SourceTopic } from './kafka-cluster.ts'
-import { checked, isKafkaError, KafkaError } from './kafka-error.ts'
+import { checked, fallbackOnKafka, isKafkaError, KafkaError } from './kafka-error.ts'
 
 export interface SourceConfig {
   readonly key: string
@@ -54,6 +54,7 @@ export interface SourceAccess {
 const TOPIC_CONFIG = 1
 const DEFAULT_CONFIG = 5
 const ANY = 1
+const ALL_ADDRESSES = [{ entityType: 'ip', matchType: 2, match: null }]
 const ENTITY_FIELDS: Readonly<Record<string, string>> = { user: 'user', 'client-id': 'clientId', ip: 'ip' }
 
 export function readConfigs(kafka: KafkaCluster, topic: SourceTopic): Promise<SourceConfig[]> {
@@ -185,7 +186,8 @@ export async function readAccess(kafka: KafkaCluster): Promise<SourceAccess> {
   // Kafka lists the quotas of addresses only if they are asked for.
   const quotas = await read('quotas', async () => [
     ...(await readQuotas(kafka, [])),
-    ...(await readAddressQuotas(kafka)),
+    // Kafka before 2.8 has none.
+    ...(await readQuotas(kafka, ALL_ADDRESSES).catch(fallbackOnKafka(['UNSUPPORTED_VERSION', 'INVALID_REQUEST'], []))),
   ])
   const users = await read('users', async () => {
     const response = await kafka.send(null, DescribeUserScramCredentials, [0, 0], { users: null })
@@ -197,14 +199,6 @@ export async function readAccess(kafka: KafkaCluster): Promise<SourceAccess> {
     users,
     denied,
   }
-}
-
-function readAddressQuotas(kafka: KafkaCluster): Promise<EntityQuotas[]> {
-  return readQuotas(kafka, [{ entityType: 'ip', matchType: 2, match: null }]).catch((error: unknown) => {
-    // Kafka before 2.8 has none.
-    if (isKafkaError(error, 'UNSUPPORTED_VERSION', 'INVALID_REQUEST')) return []
-    throw error
-  })
 }
 
 async function readQuotas(kafka: KafkaCluster, components: readonly object[]): Promise<EntityQuotas[]> {

@@ -92,6 +92,11 @@ export class Stage implements AsyncDisposable {
     return this.#write(this.#noteKey(name), note)
   }
 
+  /** The note must exist. */
+  async updateNote(name: string, changes: Partial<TopicNote>): Promise<void> {
+    await this.writeNote(name, { ...(await this.readNote(name))!, ...changes })
+  }
+
   /** Of what cutovers have written to that cluster; see cutover.ts. */
   readDigests(foundingId: string): Promise<string[] | null> {
     return this.#read(this.#writtenKey(foundingId))
