@@ -26,33 +26,32 @@ export async function bundle({ entryPoints, outdir, conditions = [] }) {
     platform: 'node',
     target: 'node26',
     logLevel: 'error',
-    plugins: [externalPackages(), originalImportMeta(outdir)],
+    plugins: [resolvePlugin(/./, resolveExternal), originalImportMeta(outdir)],
   })
 }
 
-function externalPackages() {
-  return {
-    name: 'external-packages',
-    setup(build) {
-      build.onResolve({ filter: /./ }, ({ path, kind }) => {
-        return kind === 'entry-point' || WORKSPACE_SPECIFIER.test(path) ? null : { path, external: true }
-      })
-    },
+/** Returns an esbuild plugin that resolves the imports whose specifiers match `filter`. */
+export function resolvePlugin(filter, resolve) {
+  return { name: 'resolve-imports', setup: (build) => build.onResolve({ filter }, resolve) }
+}
+
+/** Returns an esbuild plugin that rewrites the modules that match `filter` and use `import.meta`. */
+export function importMetaPlugin(filter, rewrite) {
+  const load = async ({ path }) => {
+    const text = await readFile(path, 'utf8')
+    if (!text.includes('import.meta')) return null
+    return { contents: rewrite(text, path), loader: path.endsWith('.ts') ? 'ts' : 'js' }
   }
+  return { name: 'import-meta', setup: (build) => build.onLoad({ filter }, load) }
+}
+
+function resolveExternal({ path, kind }) {
+  return kind === 'entry-point' || WORKSPACE_SPECIFIER.test(path) ? null : { path, external: true }
 }
 
 /** An esbuild plugin that makes `import.meta` refer to each module's original location. */
 export function originalImportMeta(outdir) {
-  return {
-    name: 'original-import-meta',
-    setup(build) {
-      build.onLoad({ filter: /\.[jt]s$/ }, async ({ path }) => {
-        const text = await readFile(path, 'utf8')
-        if (!text.includes('import.meta')) return null
-        return { contents: withOriginalImportMeta(text, path, outdir), loader: path.endsWith('.ts') ? 'ts' : 'js' }
-      })
-    },
-  }
+  return importMetaPlugin(/\.[jt]s$/, (text, path) => withOriginalImportMeta(text, path, outdir))
 }
 
 /**

@@ -8,6 +8,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { build } from 'esbuild'
+import { resolvePlugin } from './bundle.mjs'
 import { withoutDocComments } from './doc-comments.mjs'
 import { publicEntries, ROOT } from './workspace.mjs'
 
@@ -45,7 +46,7 @@ export async function buildCommonJs(packages) {
     banner: { js: banner.join('\n') },
     metafile: true,
     logLevel: 'error',
-    plugins: [externalDependencies()],
+    plugins: [resolvePlugin(/^[^.]/, resolveDependency)],
   })
   const code = restoreClassNames(readFileSync(join(outdir, BUNDLE), 'utf8'))
   writeFileSync(join(outdir, BUNDLE), await withoutDocComments(code))
@@ -62,16 +63,8 @@ function restoreClassNames(text) {
   )
 }
 
-function externalDependencies() {
-  return {
-    name: 'external-dependencies',
-    setup(build) {
-      build.onResolve({ filter: /^[^.]/ }, ({ path, importer }) => {
-        const isBundled = ESM_ONLY.test(path) || isDependency(importer)
-        return isBundled ? null : { path, external: true }
-      })
-    },
-  }
+function resolveDependency({ path, importer }) {
+  return ESM_ONLY.test(path) || isDependency(importer) ? null : { path, external: true }
 }
 
 /** Whether a file belongs to a dependency. Uses the relative path, as the checkout itself may be in `node_modules`. */

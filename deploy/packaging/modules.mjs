@@ -1,13 +1,6 @@
-/**
- * Builds the ES modules of the package: one bundle of the libraries, the CLI and the worker threads, split into chunks
- * so that each entry point loads only the code that it imports.
- *
- * The code is not minified, and a comment before each module names its source file. Stack traces are therefore readable
- * without source maps.
- */
-import { readFile } from 'node:fs/promises'
 import { join, posix, relative, sep } from 'node:path'
 import { build } from 'esbuild'
+import { importMetaPlugin, resolvePlugin } from './bundle.mjs'
 import { withoutDocComments } from './doc-comments.mjs'
 import { DIST, entrySources, filesBelow, publicEntries, ROOT, relativeSpecifier, writeOutput } from './workspace.mjs'
 
@@ -55,15 +48,10 @@ function packagedPath(source) {
 /** An esbuild plugin that resolves our packages to their sources. All other packages stay external. */
 function workspaceImports(packages) {
   const sources = entrySources(packages)
-  return {
-    name: 'workspace-imports',
-    setup(build) {
-      build.onResolve({ filter: /^[^.]/ }, ({ path, kind }) => {
-        if (kind === 'entry-point') return null
-        return sources.has(path) ? { path: join(ROOT, sources.get(path)) } : { path, external: true }
-      })
-    },
-  }
+  return resolvePlugin(/^[^.]/, ({ path, kind }) => {
+    if (kind === 'entry-point') return null
+    return sources.has(path) ? { path: join(ROOT, sources.get(path)) } : { path, external: true }
+  })
 }
 
 /**
@@ -71,28 +59,21 @@ function workspaceImports(packages) {
  * programs and data files. All chunks are directly in `dist`.
  */
 function packagedImportMeta(packages) {
-  return {
-    name: 'packaged-import-meta',
-    setup(build) {
-      build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const text = await readFile(path, 'utf8')
-        if (!text.includes('import.meta')) return null
-        const source = relative(ROOT, path).split(sep).join('/')
-        const rewritten = text
-          .replaceAll('import.meta.url', '$url')
-          .replace(/import\.meta\.resolve\('([^']+)'\)/g, (_, name) => {
-            return `new URL('${relativeSpecifier(source, dataFilePath(name, packages))}', $url).href`
-          })
-        if (rewritten.includes('import.meta.')) {
-          throw new Error(`${source}: only import.meta.url and import.meta.resolve of a literal are supported`)
-        }
-        // An application that is bundled as CommonJS has no URL, and webpack would take the first argument of
-        // `new URL(path, import.meta.url)` for a file to copy.
-        const url = `((base) => base && new URL('./${packagedPath(source)}', base).href)(import.meta.url)`
-        return { contents: `const $url = ${url};${rewritten}`, loader: 'ts' }
+  return importMetaPlugin(/\.ts$/, (text, path) => {
+    const source = relative(ROOT, path).split(sep).join('/')
+    const rewritten = text
+      .replaceAll('import.meta.url', '$url')
+      .replace(/import\.meta\.resolve\('([^']+)'\)/g, (_, name) => {
+        return `new URL('${relativeSpecifier(source, dataFilePath(name, packages))}', $url).href`
       })
-    },
-  }
+    if (rewritten.includes('import.meta.')) {
+      throw new Error(`${source}: only import.meta.url and import.meta.resolve of a literal are supported`)
+    }
+    // An application that is bundled as CommonJS has no URL, and webpack would take the first argument of
+    // `new URL(path, import.meta.url)` for a file to copy.
+    const url = `((base) => base && new URL('./${packagedPath(source)}', base).href)(import.meta.url)`
+    return `const $url = ${url};${rewritten}`
+  })
 }
 
 /** @param name such as `@stratalog/proto/schema/openapi.json`. */
