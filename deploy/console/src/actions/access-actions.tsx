@@ -1,5 +1,4 @@
 /** Dialogs for users and ACLs. An `Action`'s `cliArgs` are the arguments of the equivalent CLI command. */
-
 import type { Acl } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { idlePreview, lossPreview, openAction, openConfirmation, type Preview, useField } from './action.tsx'

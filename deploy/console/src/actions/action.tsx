@@ -3,7 +3,6 @@
  * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
  * confirmed.
  */
-
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** The dialog that starts balancing replicas and leaders. */
-
 import type { BalancePlan } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'

@@ -2,7 +2,6 @@
  * The dialogs that change the rate limit and the bindings of a queue's consumer group. A binding is a filter on keys
  * and headers that selects the jobs which the group receives.
  */
-
 import { parseDuration } from '@stratalog/proto/duration'
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** Dialogs that delete, undelete and purge topics. */
-
 import type { DeletedTopic, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'

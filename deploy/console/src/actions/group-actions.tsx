@@ -1,5 +1,4 @@
 /** Dialogs that reset a consumer group's offsets and delete a group. */
-
 import type { GroupDetails, OffsetChange, ResetRequest } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** The dialogs that change a key, on the condition that it is still as it was shown when they were opened. */
-
 import type { AppendKeyParameters } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'

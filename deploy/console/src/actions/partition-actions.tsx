@@ -1,5 +1,4 @@
 /** Dialogs that move partitions and their leadership, and delete their oldest records. */
-
 import type { PartitionDetails } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { callApi } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** Dialogs that set and remove quotas. */
-
 import type { Quota } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** The dialog that produces one record. */
-
 import type { Topic, WriteAnswer } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'

@@ -1,5 +1,4 @@
 /** The dialogs that register and delete schemas, and that change a compatibility level. */
-
 import { indentedJson } from '@stratalog/proto/json-text'
 import { ApiResponseError } from '../api/client.ts'
 import { callRegistry, configPath, type Schema, type SchemaReference, subjectPath } from '../api/registry.ts'

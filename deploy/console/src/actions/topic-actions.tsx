@@ -1,5 +1,4 @@
 /** Dialogs that create and change topics. */
-
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'

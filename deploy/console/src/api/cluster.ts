@@ -1,5 +1,4 @@
 /** The cluster state, fetched with one request and shared by most pages. */
-
 import type { Cluster } from '@stratalog/proto/http-api'
 import { type Source, useApi } from './source.ts'
 

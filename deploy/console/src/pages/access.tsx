@@ -1,5 +1,4 @@
 /** The access page: ACLs, users, quotas, and a permission check. */
-
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword, userNameOf } from '../actions/access-actions.tsx'

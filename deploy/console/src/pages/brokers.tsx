@@ -1,5 +1,4 @@
 /** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
-
 import type { Balance, Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
 import { openBalanceDialog } from '../actions/balance-actions.tsx'
 import { openCancelDecommission, openDecommission, openDrain, openUndrain } from '../actions/broker-actions.tsx'
@@ -151,21 +150,17 @@ function quorumRole({ role, isLive }: Replica, leaderEpoch: number): string {
 function BalanceSection() {
   const source = useApi('describeBalance', {})
   return (
-    <>
-      <SectionHead title="Balance" />
-      <Section source={source} rows={1}>
-        {({ state, obstacle, movingCount }) => (
-          <>
-            <p class="sum">
-              {(state !== 'idle' || movingCount === 0) && STATE_TEXTS[state]}{' '}
-              {obstacle !== null && toSentence(obstacle)}{' '}
-              {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
-            </p>
-            {mayDo('alter-cluster') && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
-          </>
-        )}
-      </Section>
-    </>
+    <Section title="Balance" source={source} rows={1}>
+      {({ state, obstacle, movingCount }) => (
+        <>
+          <p class="sum">
+            {(state !== 'idle' || movingCount === 0) && STATE_TEXTS[state]} {obstacle !== null && toSentence(obstacle)}{' '}
+            {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
+          </p>
+          {mayDo('alter-cluster') && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
+        </>
+      )}
+    </Section>
   )
 }
 

@@ -1,5 +1,4 @@
 /** The page of a consumer group. It shows the members, their partitions, and any partitions that are stuck. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets, openSkip } from '../actions/group-actions.tsx'

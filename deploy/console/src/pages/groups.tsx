@@ -1,5 +1,4 @@
 /** The page that lists consumer groups with their lag and stalls. */
-
 import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
 import { seesAllGroups } from '../api/session.ts'

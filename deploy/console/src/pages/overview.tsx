@@ -1,5 +1,4 @@
 /** The overview page: problems, availability, traffic and recent changes. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { Change, Cluster, GroupList, History } from '@stratalog/proto/http-api'
 import { useCluster } from '../api/cluster.ts'
@@ -209,8 +208,7 @@ function Changes() {
   const changes = useApi('listChanges', { limit: CHANGES_SHOWN_MAX })
   return (
     <section class="side" aria-label="Recent changes">
-      <SectionHead title="Recent changes" />
-      <Section source={changes}>
+      <Section title="Recent changes" source={changes}>
         {({ changes }) =>
           changes.length === 0 ? (
             <p class="dim">None since the brokers were started.</p>

@@ -1,5 +1,4 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
-
 import type { Replica } from '@stratalog/proto/http-api'
 import { applyAtOnce } from '../actions/change-failure.tsx'
 import { openPartitionAction, type PartitionProps } from '../actions/partition-actions.tsx'

@@ -1,5 +1,4 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
-
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo, useState } from 'preact/hooks'

@@ -1,5 +1,4 @@
 /** Records as rows: their JSON fields as columns, or their values as text. */
-
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'

@@ -1,5 +1,4 @@
 /** The records of a topic: the newest, those that match a filter, those around one record, or a live tail. */
-
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'

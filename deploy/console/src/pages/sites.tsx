@@ -1,5 +1,4 @@
 /** Shows the sites and the lag of the standby, with a button that switches the active site. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { PartitionStandby, Site, SiteStatus, StandbyLag } from '@stratalog/proto/http-api'
 import { openConfirmation } from '../actions/action.tsx'
@@ -8,7 +7,6 @@ import { mayDo } from '../api/session.ts'
 import { useApi } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown } from '../format/numbers.ts'
 import { topicPageUrl } from '../frame/router.ts'
-import { SectionHead } from '../parts/basics.tsx'
 import { Button } from '../parts/controls.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { column, Table, type TableColumn } from '../parts/table.tsx'
@@ -31,10 +29,9 @@ const LAG_COLUMNS: readonly TableColumn<PartitionStandby>[] = [
 export function SitesSection() {
   const source = useApi('describeSites', {})
   return (
-    <>
-      <SectionHead title="Sites" />
-      <Section source={source}>{(status) => <Status status={status} />}</Section>
-    </>
+    <Section title="Sites" source={source}>
+      {(status) => <Status status={status} />}
+    </Section>
   )
 }
 

@@ -1,5 +1,4 @@
 /** A topic's settings with their descriptions, non-default values first. */
-
 import type { Setting } from '@stratalog/proto/http-api'
 import { openDeleteTopic } from '../actions/deletion-actions.tsx'
 import { openChangeSetting } from '../actions/topic-actions.tsx'

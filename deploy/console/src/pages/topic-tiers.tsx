@@ -1,5 +1,4 @@
 /** The tiered storage of a topic: each partition's offsets, its size in the bucket, and pending uploads. */
-
 import type { TieredPartition } from '@stratalog/proto/http-api'
 import { useApi } from '../api/source.ts'
 import { integerOrUnknown } from '../format/numbers.ts'

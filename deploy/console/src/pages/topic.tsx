@@ -1,5 +1,4 @@
 /** The page of a topic: a summary, and tabs for its records, keys, partitions, consumer groups, schemas and settings. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ApiError, Partition, Topic } from '@stratalog/proto/http-api'
 import { openUndeleteTopic } from '../actions/deletion-actions.tsx'

@@ -1,5 +1,4 @@
 /** The page that lists topics with their write rate, size and consumer lag. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { DeletedTopic, Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'

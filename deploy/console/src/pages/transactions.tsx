@@ -1,5 +1,4 @@
 /** The transactions that may block consumers, and the partitions and groups of one of them. */
-
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
 import { mayDo } from '../api/session.ts'

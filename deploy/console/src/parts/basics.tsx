@@ -1,5 +1,4 @@
 /** Basic components shared by all pages. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'

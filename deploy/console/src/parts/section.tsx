@@ -7,25 +7,25 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Source } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
-import { StatusMessage } from './basics.tsx'
+import { SectionHead, StatusMessage } from './basics.tsx'
 
 /** Delay before the loading indicator appears, which avoids flicker. */
 const LOADING_DELAY_MS = 300
 
-export function Section<Data>({
-  source,
-  rows = 3,
-  children,
-}: {
+interface SectionProps<Data> {
+  readonly title?: string
   readonly source: Source<Data>
   /** Number of placeholder rows while loading. */
   readonly rows?: number
   readonly children: (data: Data) => ComponentChildren
-}) {
+}
+
+export function Section<Data>({ title, source, rows = 3, children }: SectionProps<Data>) {
   const data = source.data.value
   const error = source.error.value
   return (
     <>
+      {title && <SectionHead title={title} />}
       {error !== null && <ErrorMessage error={error} />}
       {data === null ? error === null && <Placeholder rows={rows} /> : children(data)}
     </>

@@ -1,5 +1,4 @@
 /** Plots of a partition's log, newest on the right: replica progress, leader history and segments. */
-
 import type { Leadership, PartitionDetails, Segment } from '@stratalog/proto/http-api'
 import { currentTime } from '../api/connection.ts'
 import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'

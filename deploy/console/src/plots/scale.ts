@@ -47,20 +47,15 @@ export function linePath(
   x: (index: number) => number,
   y: (value: number) => number,
 ): string {
-  let isDrawing = false
-  return values
-    .map((value, index) => {
-      if (value === null) {
-        isDrawing = false
-        return ''
-      }
-      const point = `${isDrawing ? 'L' : 'M'}${x(index).toFixed(1)} ${y(value).toFixed(1)}`
-      // An isolated value has no neighbour to connect to, so it is drawn as a short dash.
-      const isAlone = !isDrawing && (values[index + 1] ?? null) === null
-      isDrawing = true
-      return isAlone ? `${point}h3` : point
-    })
-    .join('')
+  const isKnown = (index: number): boolean => (values[index] ?? null) !== null
+  const steps = values.map((value, index) => {
+    if (value === null) return ''
+    const point = `${x(index).toFixed(1)} ${y(value).toFixed(1)}`
+    if (isKnown(index - 1)) return `L${point}`
+    // An isolated value has no neighbour to connect to, so it is drawn as a short dash.
+    return isKnown(index + 1) ? `M${point}` : `M${point}h3`
+  })
+  return steps.join('')
 }
 
 export function largest(values: readonly (number | null)[]): number {

@@ -1,5 +1,4 @@
 /** A line plot with one value per minute. All plots of a page share one time axis and one crosshair. */
-
 import { signal } from '@preact/signals'
 import { formatDuration } from '@stratalog/proto/duration'
 import { callApi } from '../api/client.ts'

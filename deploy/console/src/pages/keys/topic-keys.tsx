@@ -1,5 +1,4 @@
 /** The Keys tab of a topic: the progress of its index, and the form that looks up a key. */
-
 import type { Record as ApiRecord, KeyIndexPartition, Topic } from '@stratalog/proto/http-api'
 import { useEffect, useState } from 'preact/hooks'
 import { openDeleteKey, openUpdateKey } from '../../actions/key-actions.tsx'

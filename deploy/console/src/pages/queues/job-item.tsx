@@ -32,11 +32,7 @@ export function JobItem({ id, job, summary: summaryItems, actions, error, stack,
     <li>
       <p class="facts">
         <strong>{printableText(id)}</strong>
-        {key !== null && (
-          <span>
-            key <code>{printableText(key.slice(0, PREVIEW_LENGTH))}</code>
-          </span>
-        )}
+        <Fact label="key" text={key?.slice(0, PREVIEW_LENGTH)} />
         {summaryItems}
       </p>
       <span class="pager">{actions}</span>
@@ -55,6 +51,11 @@ export function JobItem({ id, job, summary: summaryItems, actions, error, stack,
       </details>
     </li>
   )
+}
+
+/** A labelled text in a job's summary. Renders nothing without a text. */
+export function Fact({ label, text }: { readonly label: string; readonly text: string | undefined }) {
+  return text !== undefined && <span>{[`${label} `, <code>{printableText(text)}</code>]}</span>
 }
 
 function TextBox({ title, id, text }: { readonly title: string; readonly id: string; readonly text: string }) {

@@ -17,7 +17,7 @@ import { printableText } from '../../format/printable-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
 import { ItemButton } from '../../parts/controls.tsx'
 import { parseRecordPosition } from '../../records/record-position.ts'
-import { JobItem } from './job-item.tsx'
+import { Fact, JobItem } from './job-item.tsx'
 
 const DEAD_LETTER_HEADER_PREFIX = 'stratalog.dead-letter.'
 const PROGRESS_LENGTH_MAX = 200
@@ -26,7 +26,7 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
   const { id, state, attempt, putAtMs, retryAtMs, progress } = job
   const summary = (
     <>
-      <PutId job={job} />
+      <Fact label="id" text={job.putId} />
       <span>
         put <Age atMs={putAtMs} /> ago
       </span>
@@ -81,7 +81,7 @@ export function DeadLetter({
     headers.findLast(({ key }) => key === DEAD_LETTER_HEADER_PREFIX + name)?.value ?? ''
   const summary = (
     <>
-      <PutId job={job} />
+      <Fact label="id" text={job.putId} />
       <span>
         failed <Age atMs={putAtMs} /> ago
       </span>
@@ -108,16 +108,6 @@ export function DeadLetter({
   )
 }
 
-/** Shows the id that the client specified when it put the job, if any. */
-function PutId({ job: { putId } }: { readonly job: JobEntry }) {
-  if (putId === undefined) return null
-  return (
-    <span>
-      id <code>{printableText(putId)}</code>
-    </span>
-  )
-}
-
 function Due({ label, atMs }: { readonly label: string; readonly atMs: number }) {
   const remainingMs = Math.ceil((atMs - now()) / 1000) * 1000
   return (
@@ -137,11 +127,7 @@ function Progress({ id, progress }: { readonly id: string; readonly progress: un
       </span>
     )
   }
-  return (
-    <span>
-      progress <code>{printableText(JSON.stringify(progress).slice(0, PROGRESS_LENGTH_MAX))}</code>
-    </span>
-  )
+  return <Fact label="progress" text={JSON.stringify(progress).slice(0, PROGRESS_LENGTH_MAX)} />
 }
 
 function downloadUrlOf(topic: string, id: string): string | null {

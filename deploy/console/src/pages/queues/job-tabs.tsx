@@ -1,5 +1,4 @@
 /** The tabs of a queue that list jobs. Each can also look up one job by its id. */
-
 import type { JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'

@@ -1,5 +1,4 @@
 /** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
-
 import type { Binding, LargestKeys, QueueControls, QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import { continuingText, openPause, type QueueTarget } from '../../actions/queue-actions.tsx'

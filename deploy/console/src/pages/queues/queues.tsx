@@ -1,5 +1,4 @@
 /** The list of queues, with one row for each group of workers. */
-
 import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
 import { isRestricted } from '../../api/session.ts'
 import { useApi } from '../../api/source.ts'

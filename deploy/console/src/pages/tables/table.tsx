@@ -1,5 +1,4 @@
 /** The page of a table: its problems, how to query it, its columns, the lag of its partitions, and its gaps. */
-
 import { formatDuration } from '@stratalog/proto/duration'
 import type { TableContents, Table as TableInfo } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'

@@ -1,5 +1,4 @@
 /** The list of the topics' Iceberg tables. */
-
 import type { Table } from '@stratalog/proto/http-api'
 import { isRestricted } from '../../api/session.ts'
 import { useApi } from '../../api/source.ts'
