@@ -1,3 +1,10 @@
+/**
+ * Builds the ES modules of the package: one bundle of the libraries, the CLI and the worker threads, split into chunks
+ * so that each entry point loads only the code that it imports.
+ *
+ * The code is not minified, and a comment before each module names its source file. Stack traces are therefore readable
+ * without source maps.
+ */
 import { join, posix, relative, sep } from 'node:path'
 import { build } from 'esbuild'
 import { importMetaPlugin, resolvePlugin } from './bundle.mjs'
