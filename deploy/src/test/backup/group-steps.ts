@@ -49,7 +49,9 @@ async function commit(history: History, group: string, topic: string): Promise<v
     metadata: history.pick(['', 'a note']),
   }
   await eventually(async () => {
-    for (const { error } of await history.cluster.client.admin.commitOffsets(group, [offset])) assert.equal(error, null)
+    const [result] = await history.cluster.client.admin.commitOffsets(group, [offset])
+    const isBelowCommitted = offset.offset < (result!.offset ?? 0)
+    assert.equal(result!.error?.code, isBelowCommitted ? 'INVALID_REQUEST' : undefined)
   })
 }
 
