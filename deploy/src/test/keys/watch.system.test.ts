@@ -23,7 +23,7 @@ async function start(partitionCount = 1) {
   const logger = { ...SILENT_LOGGER, warn: (details: object) => void codes.push((details as { code: string }).code) }
   const reader = createClient({ bootstrap: site.bootstrap, logger })
   site.client.closeFirst(() => reader.close())
-  const producer = createProducer(site.client)
+  const { producer } = site
   const create = () => site.client.admin.createTopic({ name: 't', partitionCount, configs: COMPACTED })
   await create()
   const put = (key: string, value: string | null) => producer.send({ topic: 't', key, value })
@@ -35,7 +35,7 @@ async function start(partitionCount = 1) {
       return (await site.records('t')).every((record) => record.key !== key)
     }, 'the tombstone is removed')
   }
-  return Object.assign(site, { reader, codes, create, put, erase, producer })
+  return Object.assign(site, { reader, codes, create, put, erase })
 }
 
 /** Builds a copy from the changes alone. */
