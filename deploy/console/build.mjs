@@ -14,12 +14,12 @@ import { build } from 'esbuild'
 
 const consoleDirectory = dirname(fileURLToPath(import.meta.url))
 const sourceDirectory = join(consoleDirectory, 'src')
-const protoDirectory = join(consoleDirectory, '..', '..', 'proto', 'src')
-const protoAliases = {
-  '@stratalog/proto/consequences': join(protoDirectory, 'consequences.ts'),
-  '@stratalog/proto/json-text': join(protoDirectory, 'json-text', 'index.ts'),
-  '@stratalog/proto/terminal-text': join(protoDirectory, 'terminal-text.ts'),
-}
+const protoDirectory = join(consoleDirectory, '..', '..', 'proto')
+const protoAliases = Object.fromEntries(
+  Object.entries(JSON.parse(readFileSync(join(protoDirectory, 'package.json'), 'utf8')).exports)
+    .filter(([, target]) => typeof target === 'object')
+    .map(([entry, target]) => [`@stratalog/proto${entry.slice(1)}`, join(protoDirectory, target['typescript-source'])]),
+)
 
 /**
  * Makes each lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
@@ -86,15 +86,10 @@ async function buildConsole(out) {
 
 function hashSources() {
   const hash = createHash('sha256')
-  const files = readdirSync(sourceDirectory, { recursive: true }).map((name) => join(sourceDirectory, name))
-  const jsonText = dirname(protoAliases['@stratalog/proto/json-text'])
-  for (const path of [
-    join(consoleDirectory, 'build.mjs'),
-    join(consoleDirectory, 'package.json'),
-    ...Object.values(protoAliases),
-    ...readdirSync(jsonText).map((name) => join(jsonText, name)),
-    ...files.sort(),
-  ]) {
+  const files = [sourceDirectory, join(protoDirectory, 'src')].flatMap((directory) =>
+    readdirSync(directory, { recursive: true }).map((name) => join(directory, name)),
+  )
+  for (const path of [join(consoleDirectory, 'build.mjs'), join(consoleDirectory, 'package.json'), ...files.sort()]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))
   }
   return hash.digest('hex')
