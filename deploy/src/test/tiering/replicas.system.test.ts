@@ -27,13 +27,16 @@ suite('tiered replicas', { concurrency: true }, () => {
     await createTiered(cluster, 't')
     const written: string[] = []
     for (const held of ['.log', '.json', '.log']) {
-      const leaderId = await cluster.leaderId('t')
-      const isHeld = ({ brokerId, kind, key }: { brokerId: number; kind: string; key: string }): boolean =>
-        brokerId === leaderId && kind === 'put' && key.endsWith(held)
+      const isHeld = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.endsWith(held)
       cluster.faults.requests.length = 0
       const release = cluster.faults.hold(isHeld)
       written.push(...(await writeKeys(cluster, 't', 300, 5000)))
-      await until(() => cluster.faults.requests.some(isHeld))
+      // An election may have replaced the leader during the writes.
+      let leaderId = 0
+      await until(async () => {
+        leaderId = await cluster.leaderId('t')
+        return cluster.faults.requests.some((request) => request.brokerId === leaderId && isHeld(request))
+      })
       await lead(cluster, 't', (leaderId % 3) + 1)
       release()
     }
