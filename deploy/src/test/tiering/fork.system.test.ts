@@ -6,7 +6,6 @@ import { runCommand } from '../run-command.ts'
 import { readCommitted } from './kafka-reads.ts'
 import { bucketKeys, createTiered, readKeys, startTiered, writeKeys } from './tiering-fixture.ts'
 
-const settingsOf = (): Record<string, number> => ({ 'remote.storage.delete.delay.ms': 1000 })
 const isForkPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.includes('/fork/')
 
 suite('a fork', { concurrency: true }, () => {
@@ -34,7 +33,8 @@ suite('a fork', { concurrency: true }, () => {
   })
 
   test("keeps a deleted source's objects until it has copied them, and can then be forked itself", async () => {
-    await using cluster = await startTiered({ settingsOf })
+    let settings = {}
+    await using cluster = await startTiered({ settingsOf: () => settings })
     const { admin } = cluster.client
     await createTiered(cluster, 't')
     const written = await writeKeys(cluster, 't', 100)
@@ -42,6 +42,9 @@ suite('a fork', { concurrency: true }, () => {
     await admin.forkTopic({ source: 't', name: 'fork' })
     await until(() => bucketKeys(cluster).some((key) => key.includes('/fork/')), 'the fork has a manifest')
     await assert.rejects(admin.forkTopic({ source: 'fork', name: 'second' }), /is still copying/)
+    // While a fork is being created, only the delete delay protects the source's objects.
+    settings = { 'remote.storage.delete.delay.ms': 1000 }
+    await cluster.restart()
     await admin.deleteTopic('t', { permanent: true })
     const checksOfFork = (): number =>
       cluster.faults.requests.filter(({ kind, key }) => kind === 'list' && key.includes('/fork/')).length

@@ -29,7 +29,8 @@ function startWithBucketOf({ bucketUrl }: TieredCluster, settings: object = {}):
 
 suite('a restore from tiered history', { concurrency: true }, () => {
   test('needs no copy in the same bucket, can be repeated, and outlives the deletion of its live source', async () => {
-    await using source = await startTiered({ settingsOf: () => SHORT_DELAY })
+    let settings = {}
+    await using source = await startTiered({ settingsOf: () => settings })
     await createTiered(source, 't')
     await writeKeys(source, 't', 100)
     await using producer = createProducer(source.client)
@@ -43,6 +44,9 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     assert.deepEqual(await readKeys(target, 't'), written)
 
     await until(() => bucketKeys(source).some((key) => !key.startsWith(clusterId)), 'the restored topic has a manifest')
+    // Until now, only the delete delay has protected the source's objects.
+    settings = SHORT_DELAY
+    await source.restart()
     written.push(...(await writeKeys(target, 't', 1)))
     await source.client.admin.deleteTopic('t', { permanent: true })
     const checkCount = (): number => source.faults.requests.filter(({ key }) => key.endsWith('/borrowers/')).length
