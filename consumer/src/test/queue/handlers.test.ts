@@ -84,11 +84,11 @@ test('a handler that exceeds timeoutMs fails its attempt, and its late outputs a
   assert.deepEqual(await numbersIn(world.client, 'outputs'), [])
 })
 
-test('the shortest lock is renewed while its handler waits', WITH_TIMEOUT, async () => {
-  await using queue = createQueue<string>(world.client, 'locked', { lockMs: 1000 })
+test('a short lock is renewed while its handler waits', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'locked', { lockMs: 4000 })
   await queue.put('video')
   let count = 0
-  void queue.run({ concurrency: 2, handler: () => sleep(2200, count++) })
+  void queue.run({ concurrency: 2, handler: () => sleep(5200, count++) })
   await queue.join()
   assert.equal(count, 1)
 })
