@@ -135,7 +135,7 @@ export class ClusterPeers {
     this.#removal.check(this.#context.image())
   }
 
-  /** Stops this broker for good, because a recovery or promotion has declared it lost. */
+  /** Stops this broker permanently, because a recovery or promotion has declared it lost. */
   onFenced(reason: string): void {
     this.#removal.report(reason)
   }

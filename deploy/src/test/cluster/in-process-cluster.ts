@@ -104,7 +104,7 @@ export class InProcessCluster implements AsyncDisposable {
     await Promise.all(this.brokersOf(site).map(({ broker }) => broker.stop({ graceMs: 0 })))
   }
 
-  /** Stops a site for good, and removes it from {@link brokers}. */
+  /** Stops a site permanently, and removes it from {@link brokers}. */
   async lose(site: Site): Promise<void> {
     await this.stop(site)
     this.#lostSite = site
