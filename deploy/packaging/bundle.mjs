@@ -10,6 +10,11 @@ import { build } from 'esbuild'
 
 /** Matches import specifiers that are paths, or that name a package of this workspace. */
 export const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
+/**
+ * The first statement of each file of the package. Node 22 and earlier cannot parse the package, so no check can run
+ * there. Their SyntaxError names this identifier.
+ */
+export const OLD_NODE_BANNER = '{ using Stratalog_needs_Node_26_or_later = null }'
 
 /**
  * @param entryPoints maps each output name in `outdir` to the path of its source module.

@@ -1,6 +1,5 @@
 /**
- * Builds the CommonJS form of the package, for loaders that cannot `require` an ES module: Jest, and Node before 20.19
- * and 22.12.
+ * Builds the CommonJS form of the package, for loaders that cannot `require` an ES module, such as Jest.
  *
  * All entry points share one bundle, so that they have the same classes and state. Each entry point evaluates only the
  * modules that it imports.
@@ -8,7 +7,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { build } from 'esbuild'
-import { resolvePlugin } from './bundle.mjs'
+import { OLD_NODE_BANNER, resolvePlugin } from './bundle.mjs'
 import { withoutDocComments } from './doc-comments.mjs'
 import { publicEntries, ROOT } from './workspace.mjs'
 
@@ -27,6 +26,7 @@ export async function buildCommonJs(packages) {
   const loaders = entries.map((entry) => `exports['${entry.default}'] = () => require('${entry.default}')`)
   const banner = [
     "'use strict'",
+    OLD_NODE_BANNER,
     `// Generated. ${LICENSES} has the licenses of the dependencies in this file.`,
     // Modules find programs and data files relative to the directory of the ES modules.
     "const $chunkUrl = require('node:url').pathToFileURL(require('node:path').join(__dirname, '..', 'index.js')).href;",

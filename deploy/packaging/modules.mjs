@@ -7,7 +7,7 @@
  */
 import { join, posix, relative, sep } from 'node:path'
 import { build } from 'esbuild'
-import { importMetaPlugin, resolvePlugin } from './bundle.mjs'
+import { importMetaPlugin, OLD_NODE_BANNER, resolvePlugin } from './bundle.mjs'
 import { withoutDocComments } from './doc-comments.mjs'
 import { DIST, entrySources, filesBelow, publicEntries, ROOT, relativeSpecifier, writeOutput } from './workspace.mjs'
 
@@ -36,6 +36,7 @@ export async function buildModules(packages) {
     format: 'esm',
     platform: 'node',
     target: 'node26',
+    banner: { js: OLD_NODE_BANNER },
     logLevel: 'error',
     plugins: [workspaceImports(packages), packagedImportMeta(packages)],
   })

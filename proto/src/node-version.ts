@@ -1,6 +1,6 @@
 /**
  * Rejects a Node version that is too old, before a missing function causes an obscure error. Loaded before everything
- * else.
+ * else. A missing named import fails even earlier, so the libraries take zstd from the default export of node:zlib.
  */
 const NODE_MAJOR_MIN = 26
 

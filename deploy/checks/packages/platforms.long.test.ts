@@ -72,6 +72,17 @@ for (const version of NODE_VERSIONS) {
   })
 }
 
+for (const version of ['20', '22', '24']) {
+  test(`on Node ${version}, loading the package fails with the required version`, async (t) => {
+    if (skip) return t.skip(skip)
+    const node = await installation.installNode(version)
+    const loads = ["import('stratalog')", "import('stratalog/queue')", "require('stratalog/producer')"]
+    const separate = ['producer', 'consumer'].map((name) => `import('${pathToFileURL(ROOT)}/${name}/dist/index.js')`)
+    for (const code of [...loads, ...separate])
+      await assert.rejects(run(node, ['--eval', code], app), /Error: .*needs.Node.26.or.later/, code)
+  })
+}
+
 for (const { name, version, path, args } of OTHER_RUNTIMES) {
   const options = { skip: process.platform !== 'linux' || process.arch !== 'x64' ? 'needs Linux x64' : false }
   test(`the client libraries work in ${name} ${version}`, options, async (t) => {

@@ -5,7 +5,7 @@
  * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is kept
  * only for the first table. Every table's end-of-stream marker is removed, and `finish` writes one at the end.
  */
-import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import zlib from 'node:zlib'
 import { bufferOf, invariant } from '@stratalog/proto'
 import { setOwn } from '@stratalog/registry'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
@@ -109,8 +109,8 @@ export async function loadArrowWriter(
   const fail = missingFormatPackage(layout === 'file' ? 'feather' : 'arrow', '@uwdata/flechette')
   const arrow = await import('@uwdata/flechette').catch(fail)
   arrow.setCompressionCodec(arrow.CompressionType.ZSTD, {
-    encode: (bytes) => zstdCompressSync(bytes),
-    decode: (bytes) => zstdDecompressSync(bytes),
+    encode: (bytes) => zlib.zstdCompressSync(bytes),
+    decode: (bytes) => zlib.zstdDecompressSync(bytes),
   })
   return (target, columns, codec) => new ArrowTableWriter(arrow, target, columns, codec, layout)
 }

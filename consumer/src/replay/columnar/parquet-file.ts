@@ -3,7 +3,7 @@
  * footer. Its own row writer is not used, because it needs a whole row group as JavaScript values, which takes several
  * times the memory and time.
  */
-import { gzipSync, zstdCompressSync } from 'node:zlib'
+import zlib from 'node:zlib'
 import { VERSION } from '@stratalog/proto'
 import type { ParquetWriter } from 'hyparquet-writer'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
@@ -16,8 +16,8 @@ export type ParquetModule = typeof import('hyparquet-writer') & PageFunctions
 
 const CODECS = { none: 'UNCOMPRESSED', snappy: 'SNAPPY', gzip: 'GZIP', zstd: 'ZSTD' } as const
 const COMPRESSORS = {
-  GZIP: (bytes: Uint8Array): Uint8Array => gzipSync(bytes),
-  ZSTD: (bytes: Uint8Array): Uint8Array => zstdCompressSync(bytes),
+  GZIP: (bytes: Uint8Array): Uint8Array => zlib.gzipSync(bytes),
+  ZSTD: (bytes: Uint8Array): Uint8Array => zlib.zstdCompressSync(bytes),
 }
 /** Parquet's Java library ignores the statistics of a file whose writer is not named in this form. */
 const CREATED_BY = `stratalog version ${VERSION} (build ${VERSION})`

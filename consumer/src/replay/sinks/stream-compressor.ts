@@ -1,6 +1,6 @@
 /** Compresses a text output into one gzip member or zstd frame, in Node's thread pool. */
 import type { Transform } from 'node:stream'
-import { constants, createGzip, createZstdCompress } from 'node:zlib'
+import zlib from 'node:zlib'
 import type { ByteTarget } from './record-encoder.ts'
 
 export type TextCompression = 'gzip' | 'zstd'
@@ -17,7 +17,9 @@ export class StreamCompressor implements ByteTarget {
 
   constructor(target: ByteTarget, compression: TextCompression) {
     const stream =
-      compression === 'gzip' ? createGzip() : createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } })
+      compression === 'gzip'
+        ? zlib.createGzip()
+        : zlib.createZstdCompress({ params: { [zlib.constants.ZSTD_c_checksumFlag]: 1 } })
     this.#stream = stream
     stream.on('data', (bytes: Buffer) => {
       try {

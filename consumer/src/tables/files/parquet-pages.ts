@@ -1,5 +1,5 @@
 /** Reads the levels and physical values of Parquet column chunks. The package hyparquet decodes the pages. */
-import { gunzipSync, zstdDecompressSync } from 'node:zlib'
+import zlib from 'node:zlib'
 import { bufferOf } from '@stratalog/proto'
 import { integerOfBytes } from '@stratalog/registry'
 import type { ColumnMetaData, DecodedArray, SchemaElement } from 'hyparquet'
@@ -29,8 +29,8 @@ export interface DataPage {
 }
 
 const DECOMPRESSORS = {
-  ZSTD: (bytes: Uint8Array): Uint8Array => zstdDecompressSync(bytes),
-  GZIP: (bytes: Uint8Array): Uint8Array => gunzipSync(bytes),
+  ZSTD: (bytes: Uint8Array): Uint8Array => zlib.zstdDecompressSync(bytes),
+  GZIP: (bytes: Uint8Array): Uint8Array => zlib.gunzipSync(bytes),
 }
 
 /** Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */

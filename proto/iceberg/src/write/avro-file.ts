@@ -1,6 +1,6 @@
 /** Reads and writes Avro container files. The header keeps the schema as given, because Iceberg's field ids are in it. */
 import { createHash } from 'node:crypto'
-import { deflateRawSync, inflateRawSync, zstdDecompressSync } from 'node:zlib'
+import zlib from 'node:zlib'
 import { objectCorrupt } from '@stratalog/bucket'
 import { messageOf } from '@stratalog/proto'
 import avsc from 'avsc'
@@ -14,8 +14,8 @@ const decodeHeader = decoderOf(JSON.stringify(HEADER))
 const BLOCK_LIMIT = { maxOutputLength: 256 * 1024 * 1024 }
 const DECOMPRESSORS: Readonly<Record<string, (data: Buffer) => Buffer>> = {
   null: (data) => data,
-  deflate: (data) => inflateRawSync(data, BLOCK_LIMIT),
-  zstandard: (data) => zstdDecompressSync(data, BLOCK_LIMIT),
+  deflate: (data) => zlib.inflateRawSync(data, BLOCK_LIMIT),
+  zstandard: (data) => zlib.zstdDecompressSync(data, BLOCK_LIMIT),
 }
 
 const EXACT_LONG = avsc.types.LongType.__with({
@@ -41,7 +41,7 @@ export function encodeAvroFile(
 ): Buffer {
   const type = typeOf(schema)
   const plain = Buffer.concat(records.map((record) => type.toBuffer(record)))
-  const data = codec === 'null' ? plain : deflateRawSync(plain)
+  const data = codec === 'null' ? plain : zlib.deflateRawSync(plain)
   const sync = createHash('sha256').update(data).digest().subarray(0, SYNC.size)
   const entries = Object.entries({ ...metadata, 'avro.schema': schema, 'avro.codec': codec })
   const meta = Object.fromEntries(entries.map(([name, text]) => [name, Buffer.from(text)]))

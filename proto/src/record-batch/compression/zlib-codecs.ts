@@ -8,19 +8,7 @@
  * cost more than the work.
  */
 import { promisify } from 'node:util'
-import {
-  constants,
-  gunzip,
-  gunzipSync,
-  gzip,
-  gzipSync,
-  type ZlibOptions,
-  type ZstdOptions,
-  zstdCompress,
-  zstdCompressSync,
-  zstdDecompress,
-  zstdDecompressSync,
-} from 'node:zlib'
+import zlib, { constants, type ZlibOptions, type ZstdOptions } from 'node:zlib'
 import { type BlockCodec, SYNC_BYTES_MAX, toCorruptMessageError } from './block-codec.ts'
 import { zstdFrameEnd } from './zstd-frame.ts'
 
@@ -51,10 +39,10 @@ const SMALL_BYTES_MAX = 8 * 1024
 /** Levels 0..9, default 6. */
 export const gzipCodec: BlockCodec = zlibCodec({
   name: 'gzip',
-  compressSync: gzipSync,
-  compress: promisify<Buffer, ZlibOptions, Buffer>(gzip),
-  decompressSync: gunzipSync,
-  decompress: promisify<Buffer, ZlibOptions, Buffer>(gunzip),
+  compressSync: zlib.gzipSync,
+  compress: promisify<Buffer, ZlibOptions, Buffer>(zlib.gzip),
+  decompressSync: zlib.gunzipSync,
+  decompress: promisify<Buffer, ZlibOptions, Buffer>(zlib.gunzip),
   compressOptions: (input, level): ZlibOptions => ({
     chunkSize: chunkBytes(input.length),
     level: level ?? constants.Z_DEFAULT_COMPRESSION,
@@ -64,10 +52,10 @@ export const gzipCodec: BlockCodec = zlibCodec({
 /** Levels 1..22, default 3; negative levels are faster still. */
 export const zstdCodec: BlockCodec = zlibCodec({
   name: 'zstd',
-  compressSync: zstdCompressSync,
-  compress: promisify<Buffer, ZstdOptions, Buffer>(zstdCompress),
-  decompressSync: (input, limits) => zstdDecompressSync(firstFrame(input), limits),
-  decompress: (input, limits) => promisify<Buffer, ZstdOptions, Buffer>(zstdDecompress)(firstFrame(input), limits),
+  compressSync: zlib.zstdCompressSync,
+  compress: promisify<Buffer, ZstdOptions, Buffer>(zlib.zstdCompress),
+  decompressSync: (input, limits) => zlib.zstdDecompressSync(firstFrame(input), limits),
+  decompress: (input, limits) => promisify<Buffer, ZstdOptions, Buffer>(zlib.zstdDecompress)(firstFrame(input), limits),
   compressOptions: (input, level): ZstdOptions => ({
     chunkSize: chunkBytes(input.length),
     params: { [constants.ZSTD_c_compressionLevel]: level ?? ZSTD_DEFAULT_LEVEL },
