@@ -39,7 +39,7 @@ async function put({ producer }: TieredCluster, values: Readonly<Record<string, 
 
 async function restored(source: TieredCluster): Promise<Record<string, string>> {
   await using target = await startTiered()
-  await target.run(['restore', source.bucketUrl, '--allow-incomplete'])
+  await source.faults.withoutSweeps(() => target.run(['restore', source.bucketUrl, '--allow-incomplete']))
   return await latestValues(target, 't')
 }
 

@@ -32,6 +32,12 @@ export class FaultyBucket {
     return release
   }
 
+  /** Holds deletions while a reader of the bucket runs, which may outlast a short delete delay. */
+  async withoutSweeps<Result>(read: () => Promise<Result>): Promise<Result> {
+    const release = this.hold(({ kind }) => kind === 'delete')
+    return await read().finally(release)
+  }
+
   heal(): void {
     this.before = () => undefined
     this.afterGet = (_, body) => body

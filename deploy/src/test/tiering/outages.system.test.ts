@@ -118,7 +118,7 @@ suite('tiered storage under failures', { concurrency: true }, () => {
     const path = objectPathOf(cluster)
     rmSync(path)
     await until(() => existsSync(path))
-    await cluster.run(['bucket', 'verify', cluster.bucketUrl, '--deep'])
+    await cluster.faults.withoutSweeps(() => cluster.run(['bucket', 'verify', cluster.bucketUrl, '--deep']))
     await until(async () => !/tiered storage/.test(await cluster.problems()))
   })
 

@@ -71,12 +71,14 @@ suite('schemas in tiered history', { concurrency: true }, () => {
       await admin.bucket.sync()
       return !existsSync(join(cluster.bucketPath, first.path))
     }, 'the replaced file is removed')
-    assert.match((await run(['bucket', 'verify', cluster.bucketUrl])).stdout, /has 2 intact schemas/)
+    const verify = (status = 0) =>
+      cluster.faults.withoutSweeps(() => run(['bucket', 'verify', cluster.bucketUrl], status))
+    assert.match((await verify()).stdout, /has 2 intact schemas/)
     flipByte(join(cluster.bucketPath, (await manifestOf(cluster)).schemas!.path), 30)
-    assert.match((await run(['bucket', 'verify', cluster.bucketUrl], 6)).stderr, /\.jsonl is corrupt/)
+    assert.match((await verify(6)).stderr, /\.jsonl is corrupt/)
     await cluster.restart()
     await admin.bucket.sync()
-    await run(['bucket', 'verify', cluster.bucketUrl])
+    await verify()
   })
 
   test('are restored with a gap in the ids, except in their own cluster', async () => {
