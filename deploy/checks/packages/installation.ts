@@ -15,7 +15,8 @@ export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0.0`
 /** Errors of npm when it cannot reach its registry. */
 const REGISTRY_UNREACHABLE_PATTERN =
   /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
-const NPM_INSTALL_ARGS = ['install', '--prefer-offline', '--no-audit', '--no-fund']
+/** With --prefer-offline, outdated metadata in npm's cache would hide a version that another package requires. */
+const NPM_INSTALL_ARGS = ['install', '--no-audit', '--no-fund']
 /** A generous timeout, meant only to detect a hang. */
 const PROGRAM_TIMEOUT_MS = 900_000
 
