@@ -1,7 +1,7 @@
 /**
  * Code shared by all test commands: the environment of test processes, the job queue, and the report.
  */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
@@ -15,6 +15,8 @@ export interface NamedResult {
 }
 
 const CACHE = join(ROOT, 'node_modules', '.cache')
+/** The tests that run `npm pack`, which builds the package into `dist` unless that is current. */
+const PACKING_TEST = /\/packages\/(installation|first-hour|platforms)\./
 
 export class TestRun {
   readonly #bundle: TestBundle
@@ -32,6 +34,9 @@ export class TestRun {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.once(signal, () => process.exit(128 + constants.signals[signal]))
     }
+    // Concurrent builds would delete each other's files.
+    if (paths.filter((path) => PACKING_TEST.test(path)).length > 1)
+      execFileSync(process.execPath, ['deploy/packaging/build.mjs'], { cwd: ROOT, stdio: 'inherit' })
     const bundle = await TestBundle.build(directory, paths)
     process.env['TEST_SEED'] = String(seed)
     process.env['TEST_BUNDLE'] = bundle.manifestPath
