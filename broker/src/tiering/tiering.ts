@@ -5,7 +5,7 @@
  * Invariant: acknowledgement, replication, elections and the start of a broker never wait for the bucket.
  */
 
-import { FORMAT_LIMITS } from '@stratalog/bucket'
+import { addLender, FORMAT_LIMITS } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { FENCE_BUCKET } from '../cluster/recovery/peer-requests.ts'
@@ -161,11 +161,23 @@ export class Tiering {
     return this.#clusterUploads.sync(overwrites)
   }
 
-  /** Prepares the origin of a topic that is restored from the bucket; see {@link attachHistory}. */
-  async attachHistory(history: StoredHistory, name: string): Promise<TopicOrigin> {
+  /**
+   * Restores a topic from the bucket, whose objects are then kept until it has copied them. Errors: see {@link attachHistory}.
+   * @param create creates the topic, and returns its id.
+   */
+  async attachHistory(
+    history: StoredHistory,
+    name: string,
+    create: (origin: TopicOrigin) => Promise<{ readonly topicId: Buffer }>,
+  ): Promise<void> {
+    const { bucket } = this.#options
+    const { signal } = this.#abort
     const borrower = { clusterId: this.#host.image().clusterId!, directoryName: name }
-    const origin = await attachHistory(this.#options.bucket, history, borrower, this.#abort.signal)
-    return { ...origin, restoredAtMs: Math.floor(this.#host.clock.nowMs()) }
+    const origin = await attachHistory(bucket, history, borrower, signal)
+    const { topicId } = await create({ ...origin, restoredAtMs: Math.floor(this.#host.clock.nowMs()) })
+    const partitions = origin.partitions.flatMap((each, partition) => (each === null ? [] : partition))
+    if (partitions.length === 0) return
+    await addLender(bucket, { ...borrower, topicId: topicId.toString('hex') }, history, partitions, { signal })
   }
 
   /** Asks a partition's leader for the history that a fork begins with. Errors: see TieredReplica.describeOrigin. */

@@ -46,7 +46,7 @@ export {
 export { batchesIn, findDifference, hasRemovedRecords } from './protocol/ancestry.ts'
 export { findMissingObjects } from './protocol/audit.ts'
 export { divergedError } from './protocol/base-check.ts'
-export { addBorrower, hasOtherBorrower, listBorrowers } from './protocol/borrowers.ts'
+export { addBorrower, addLender, hasOtherBorrower, listBorrowers } from './protocol/borrowers.ts'
 export { isExpired } from './protocol/history-draft.ts'
 export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
 export type { HistoryPolicy, LeaderLog, UploadBudget } from './protocol/leader-log.ts'

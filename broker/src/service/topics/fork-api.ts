@@ -97,8 +97,9 @@ export class ForkApi {
     if (!this.#options.controller().image.topicsByName.has(name))
       await topics.create(context, { ...topic, validateOnly: true, commandId: '' })
     this.#assertReadsHistory(configs)
-    const origin = await this.#tiering().attachHistory(history, name)
-    await topics.create(context, { ...topic, origin, validateOnly: false, commandId })
+    await this.#tiering().attachHistory(history, name, (origin) =>
+      topics.create(context, { ...topic, origin, validateOnly: false, commandId }),
+    )
     return pinned.map(([key]) => key)
   }
 

@@ -41,7 +41,7 @@ suite('the history of a lost cluster', { concurrency: true }, () => {
 
       const lostKeys = (): string[] =>
         (readdirSync(lost.bucketPath, { recursive: true }) as string[]).filter((key) =>
-          [foundingId!, topicId.toString('hex'), 'omitted'].some((part) => key.includes(part)),
+          [foundingId!, `/t/${topicId.toString('hex')}`, 'omitted'].some((part) => key.includes(part)),
         )
       assert.notDeepEqual(lostKeys(), [])
       assert.equal(JSON.parse((await successor.run([...forced, '--json'])).stdout).topics.length, 2)

@@ -7,6 +7,7 @@ import { createProducer } from '@stratalog/producer'
 import { BackupService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
+import type { BucketRequest } from './faulty-bucket.ts'
 import {
   bucketKeys,
   createTiered,
@@ -20,43 +21,65 @@ import {
 const HOUR_MS = 3_600_000
 const SHORT_DELAY = { 'remote.storage.delete.delay.ms': 1000 }
 const RARE_UPLOADS = { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' }
-const isObjectPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.endsWith('.log')
-const isObjectGet = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'get' && key.endsWith('.log')
+const isObjectPut = ({ kind, key }: BucketRequest): boolean => kind === 'put' && key.endsWith('.log')
+const isTopicPut = ({ kind, key }: BucketRequest): boolean => kind === 'put' && /\/topics\/.*\.(log|json)$/.test(key)
+const isObjectGet = ({ kind, key }: BucketRequest): boolean => kind === 'get' && key.endsWith('.log')
 
 function startWithBucketOf({ bucketUrl }: TieredCluster, settings: object = {}): Promise<TieredCluster> {
   return startTiered({ settingsOf: () => ({ 'remote.storage.url': bucketUrl, ...settings }) })
 }
 
 suite('a restore from tiered history', { concurrency: true }, () => {
-  test('needs no copy in the same bucket, can be repeated, and outlives the deletion of its live source', async () => {
+  for (const [moment, isHeld] of [
+    ['before its first manifest', isTopicPut],
+    ['while it copies', isObjectPut],
+  ] as const) {
+    test(`needs no copy in the same bucket, can be repeated, and outlives the deletion of its source ${moment}`, async () => {
+      let settings = {}
+      await using source = await startTiered({ settingsOf: () => settings })
+      await createTiered(source, 't')
+      await writeKeys(source, 't', 100)
+      await using producer = createProducer(source.client)
+      await producer.transaction((transaction) => transaction.send({ topic: 't', key: 'last', value: '' }))
+      const written = await readKeys(source, 't')
+      await source.run(['bucket', 'sync'])
+      const { clusterId } = await source.client.admin.describeCluster()
+      await using target = await startWithBucketOf(source)
+      const release = target.faults.hold(isHeld)
+      for (let count = 0; count < 2; count++) await target.run(['restore', source.bucketUrl, '--cluster-id', clusterId])
+      assert.deepEqual(await readKeys(target, 't'), written)
+
+      const hasManifest = (): boolean => bucketKeys(source).some((key) => !key.startsWith(clusterId))
+      await until(() => hasManifest() === (isHeld === isObjectPut))
+      // While the command runs, only the delete delay protects the source's objects.
+      settings = SHORT_DELAY
+      await source.restart()
+      written.push(...(await writeKeys(target, 't', 1)))
+      await source.client.admin.deleteTopic('t', { permanent: true })
+      const checkCount = (): number => source.faults.requests.filter(({ key }) => key.endsWith('/borrowers/')).length
+      const countBefore = checkCount()
+      await until(() => checkCount() >= countBefore + 3, 'the deletion has been postponed')
+      assert.ok(bucketKeys(source).some((key) => key.startsWith(clusterId) && key.endsWith('.log')))
+      release()
+      await until(() => bucketKeys(source).every((key) => !key.startsWith(clusterId)))
+      await target.restart()
+      assert.deepEqual(await readKeys(target, 't'), written)
+    })
+  }
+
+  test('keeps no objects for a restored topic that was deleted before its first manifest', async () => {
     let settings = {}
     await using source = await startTiered({ settingsOf: () => settings })
     await createTiered(source, 't')
-    await writeKeys(source, 't', 100)
-    await using producer = createProducer(source.client)
-    await producer.transaction((transaction) => transaction.send({ topic: 't', key: 'last', value: '' }))
-    const written = await readKeys(source, 't')
+    await writeKeys(source, 't', 10)
     await source.run(['bucket', 'sync'])
-    const { clusterId } = await source.client.admin.describeCluster()
-    await using target = await startWithBucketOf(source)
-    const release = target.faults.hold(isObjectPut)
-    for (let count = 0; count < 2; count++) await target.run(['restore', source.bucketUrl, '--cluster-id', clusterId])
-    assert.deepEqual(await readKeys(target, 't'), written)
-
-    await until(() => bucketKeys(source).some((key) => !key.startsWith(clusterId)), 'the restored topic has a manifest')
-    // Until now, only the delete delay has protected the source's objects.
+    await using target = await startWithBucketOf(source, SHORT_DELAY)
+    target.faults.hold(isTopicPut)
+    await target.run(['restore', source.bucketUrl])
     settings = SHORT_DELAY
     await source.restart()
-    written.push(...(await writeKeys(target, 't', 1)))
-    await source.client.admin.deleteTopic('t', { permanent: true })
-    const checkCount = (): number => source.faults.requests.filter(({ key }) => key.endsWith('/borrowers/')).length
-    const countBefore = checkCount()
-    await until(() => checkCount() >= countBefore + 3, 'the deletion has been postponed')
-    assert.ok(bucketKeys(source).some((key) => key.startsWith(clusterId) && key.endsWith('.log')))
-    release()
-    await until(() => bucketKeys(source).every((key) => !key.startsWith(clusterId)))
-    await target.restart()
-    assert.deepEqual(await readKeys(target, 't'), written)
+    for (const cluster of [source, target]) await cluster.client.admin.deleteTopic('t', { permanent: true })
+    await until(() => bucketKeys(source).length === 0)
   })
 
   test('gives a replication factor that nobody chose the default of the new cluster', async () => {

@@ -7,6 +7,7 @@
  *      <first offset>.<stamp>.log             record batches
  *      <first offset>.<stamp>.<level>.json    a page of older entries
  *  <cluster id>/topics/<name>/<topic id>/borrowers/    see protocol/borrowers.ts
+ *  <cluster id>/topics/<name>/<topic id>/lenders/      likewise
  *  <cluster id>/cluster/<founding id>/                 see state/cluster-manifest.ts
  * ```
  */
