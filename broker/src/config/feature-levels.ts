@@ -20,6 +20,7 @@ export type Feature = keyof typeof FEATURES
 const FEATURES = {
   'journaled-rolls': 6,
   'parked-jobs': 6,
+  'renamed-queue-groups': 6,
   'moved-keys': 6,
   'resumed-restores': 6,
   'fair-queues': 6,

@@ -142,6 +142,7 @@ export class ClientServices {
     this.deletedTopics = new DeletedTopicApi({
       ...withTopics,
       awaitDelayedJobs: (...topic) => this.delayedJobs.awaitUndeleted(...topic),
+      renameOwnGroup: (...topic) => this.backup.renameOwnGroup(...topic),
     })
     this.forks = new ForkApi(withTopics)
     this.tables = new TableServices(broker)

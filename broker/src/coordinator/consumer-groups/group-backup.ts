@@ -122,6 +122,15 @@ export class GroupBackup {
     const pending = this.#table.createPendingRecords(group, nowMs)
     return this.#table.finish(pending, importState(pending, state) ?? pending.records.length > 0)
   }
+
+  /** Removes the group's progress and controls in one queue. Errors: INVALID_GROUP_ID. */
+  dropQueue(groupId: string, topicId: string, nowMs: number): Result<null> {
+    const group = this.#table.getOrCreate(groupId, false)
+    if (group instanceof StratalogError) return group
+    const pending = this.#table.createPendingRecords(group, nowMs)
+    for (const record of group.queues.removals(topicId)) pending.put(record)
+    return this.#table.finish(pending, null)
+  }
 }
 
 function statesOf(group: Group): GroupStateEntry['state'][] {
@@ -173,6 +182,11 @@ export function exportSortKey({ groupId, state }: GroupStateEntry): string {
   const topicId = 'topicId' in state ? state.topicId : ''
   const partition = 'partition' in state ? `/${state.partition}` : ''
   return `${groupKey(groupId)}\0${state.kind}/${topicId}${partition}`
+}
+
+/** Returns the cursor from which an export begins with this group. */
+export function exportStartOf(groupId: string): string {
+  return `${groupKey(groupId)}\0`
 }
 
 /** Escapes the key separator (NUL) in a group id, in a way that preserves the sort order of ids. */

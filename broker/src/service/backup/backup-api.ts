@@ -13,6 +13,7 @@ import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
 import {
   exportSortKey,
+  exportStartOf,
   type GroupBackupState,
   type GroupStateEntry,
 } from '../../coordinator/consumer-groups/group-backup.ts'
@@ -24,6 +25,7 @@ import {
   SURPLUS_SPAN,
   surplusOffsets,
 } from '../../coordinator/queues/stored-job.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { CLUSTER } from '../../security/access-control.ts'
@@ -40,6 +42,7 @@ import { withoutOwner } from '../queues/schedule-owners.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import {
+  DROP_QUEUE_STATE,
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,
   entryMessage,
@@ -182,6 +185,33 @@ export class BackupApi {
   async delayedJobPage(queue: string, afterId: string): Promise<JobPageMessage> {
     if ((await this.#offsetsPartitionCount()) === 0) return {}
     return jobPageMessage(await this.#broker.coordinators.send(queue, EXPORT_DELAYED_JOBS, { queue, afterId }))
+  }
+
+  /**
+   * Moves the state of a queue's own group, which has the queue's name, after the queue was undeleted under another
+   * name. It can be repeated, and needs no authorization. Errors: the coordinators'.
+   */
+  async renameOwnGroup(formerName: string, { name, topicId }: TopicImage): Promise<void> {
+    const { coordinators, locator, image } = this.#broker
+    const partition = locator.locate(formerName)?.partition
+    if (name === formerName || partition === undefined) return
+    const states: GroupBackupState[] = []
+    for (let after: string | null = exportStartOf(formerName); after !== null;) {
+      const request: GroupExport = { partition, after, transactionWaitMs: 0 }
+      const page = await coordinators.sendToPartition(partition, EXPORT_GROUPS, request)
+      for (const { groupId, state } of page.entries)
+        if (
+          groupId === formerName &&
+          (state.kind === 'queue' || state.kind === 'controls') &&
+          state.topicId === topicId
+        )
+          states.push(state)
+      after = page.entries.at(-1)?.groupId === formerName ? page.after : null
+    }
+    // The controls come last, because a group with bindings skips jobs even without a worker.
+    for (const state of states.toReversed()) await coordinators.send(name, IMPORT_GROUP_STATE, { groupId: name, state })
+    if (states.length > 0 && allows(image(), 'renamed-queue-groups'))
+      await coordinators.send(formerName, DROP_QUEUE_STATE, { groupId: formerName, topicId })
   }
 
   /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */

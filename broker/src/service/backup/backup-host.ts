@@ -8,6 +8,7 @@ import type { DelayedJobs } from '../queues/delayed-jobs.ts'
 import type { QueueContext } from '../queues/queue-context.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import {
+  DROP_QUEUE_STATE,
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,
   type GroupExport,
@@ -24,9 +25,13 @@ export interface BackupHostOptions extends QueueContext {
 const POLL_MS = 10
 
 export function serveBackupRequests(options: BackupHostOptions): void {
-  const { requests, delayed } = options
+  const { requests, delayed, queues, coordinator } = options
   requests.serve(EXPORT_GROUPS, (request) => exportGroups(options, request))
   requests.serve(IMPORT_GROUP_STATE, (request) => importGroupState(options, request))
+  requests.serve(DROP_QUEUE_STATE, async ({ groupId, topicId }) => {
+    await queues.discard(groupId, topicId)
+    return await coordinator.run(groupId, (shard, nowMs) => shard.backup.dropQueue(groupId, topicId, nowMs))
+  })
   requests.serve(EXPORT_DELAYED_JOBS, ({ queue, afterId }) => delayed.export(queue, afterId))
   requests.serve(IMPORT_DELAYED_JOBS, ({ queue, ...request }) => delayed.import(queue, request))
 }

@@ -3,6 +3,7 @@
  * coordinators. Clients and peers use the same messages.
  */
 
+import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type {
@@ -11,7 +12,7 @@ import type {
   GroupStatePage,
 } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
-import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { topicIdToHex } from '../groups/group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
 import { protobufCodec } from '../protobuf-codec.ts'
@@ -160,6 +161,13 @@ export const IMPORT_GROUP_STATE: PeerRequestType<GroupImport, null> = {
   kind: 'import-group-state',
   timeoutMs: TIMEOUT_MS,
   request: protobufCodec(v1.GroupStateEntry, entryMessage, groupImportOf),
+  response: EMPTY_BODY,
+}
+
+export const DROP_QUEUE_STATE: PeerRequestType<{ groupId: string; topicId: string }, null> = {
+  kind: 'drop-queue-state',
+  timeoutMs: TIMEOUT_MS,
+  request: jsonBody(v.object({ groupId: v.string(), topicId: v.string() })),
   response: EMPTY_BODY,
 }
 

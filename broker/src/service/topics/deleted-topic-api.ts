@@ -43,6 +43,7 @@ export interface UndeleteTopic extends DeletedTopicRequest {
 export interface DeletedTopicApiOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'describeImage'>
   readonly awaitDelayedJobs: (formerName: string, topicId: string) => Promise<void>
+  readonly renameOwnGroup: (formerName: string, topic: TopicImage) => Promise<void>
 }
 
 /** Maximum number of topic ids listed in an error. */
@@ -82,6 +83,7 @@ export class DeletedTopicApi {
     await this.#options.lookup.catchUp()
     const restored = controller().image.topicsByName.get(name)
     if (restored !== undefined && restored.topicId === this.#topicIdOfRetry(request)) {
+      await this.#options.renameOwnGroup(request.name, restored)
       return topics.describeImage(context, restored)
     }
     const { topicId, partitions, configs } = this.#find(request).topic
@@ -91,6 +93,7 @@ export class DeletedTopicApi {
       controller().changeAs(userOf(context), () => controller().undeleteTopic(topicId, name, validateOnly, commandId)),
     )
     if (!validateOnly) {
+      await this.#options.renameOwnGroup(request.name, topic)
       await this.#waitForNewLeaders(topic, formerEpochs)
       await this.#options.awaitDelayedJobs(request.name, topicId)
     }

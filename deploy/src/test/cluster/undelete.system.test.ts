@@ -96,6 +96,29 @@ test('delayed jobs and schedules return under another name, also after a new que
   assert.deepEqual(await valuesOf('renamed'), ['new', 'new'])
 })
 
+test("a queue that is undeleted under another name keeps its own group's progress and controls", async () => {
+  {
+    await using queue = createQueue<string>(cluster.client, 'pay', { partitionCount: 1 })
+    await queue.putMany(['postponed', 'finished', 'open'])
+    const [postponed, finished] = await queue.take({ count: 2 })
+    await postponed!.postpone(3_600_000)
+    await finished!.done()
+    await queue.pause()
+  }
+  await cli('topic delete pay --yes')
+  await using successor = createQueue<string>(cluster.client, 'pay')
+  await successor.putMany(['first', 'second'])
+  await (await successor.take()).done()
+  await cli('topic undelete pay --as paid')
+  await using renamed = createQueue<string>(cluster.client, 'paid')
+  assert.equal((await renamed.controls()).paused, true)
+  await renamed.resume()
+  assert.equal((await renamed.take()).value, 'open')
+  assert.equal((await renamed.stats()).ready, 0)
+  assert.equal((await successor.take()).value, 'second')
+  assert.doesNotMatch(await cli('queue list'), /^paid +pay /m)
+})
+
 test('the replication factor is changed online, and describe shows when partitions differ', async () => {
   await cli('topic create events --partitions 3 --replication-factor 1')
   await cli('partition move events 1 --to 1,2 --wait')
