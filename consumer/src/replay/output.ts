@@ -4,6 +4,7 @@
  */
 
 export { compareBatch } from '@stratalog/proto/records'
+export { hasCurrentValues, hasMovedKeysIn } from '../moved-keys.ts'
 export { compareLog } from './ancestry/compare-log.ts'
 export { sourceLog } from './ancestry/source-log.ts'
 export { decodeTrail, encodeTrail, joinTrails, type Trail, TrailRecorder } from './ancestry/trail.ts'

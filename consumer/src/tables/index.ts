@@ -1,6 +1,6 @@
 /** `@stratalog/consumer/tables`: converts topics to Iceberg tables, and to the same columns for SQL queries. */
 
-export { hasKeySchemaVersions, hasMovedKeys, MOVED_KEYS_TEXT } from '../moved-keys.ts'
+export { hasKeySchemaVersions, hasMovedKeys, hasMovedKeysIn, MOVED_KEYS_TEXT } from '../moved-keys.ts'
 export { omissionError, settledBounds } from '../replay/omissions.ts'
 export { planSelectedRanges } from '../replay/plan.ts'
 export { schemasOf } from '../replay/schemas/source-schemas.ts'

@@ -125,6 +125,29 @@ test('a cluster upgrade marks the topics that have grown', async () => {
   assert.doesNotMatch(await run('topic describe same', 0, upgraded), /keys.moved +true/)
 })
 
+test('a restore marks the topics that had grown below feature level 6, and leaves them writable', async () => {
+  using directory = new TemporaryDirectory()
+  await using old = await startTestBroker({ dependencies: { featureLevelMax: 5 } })
+  await using oldClient = createClient({ bootstrap: old.bootstrap })
+  await using producer = createProducer(oldClient)
+  const keys = Array.from({ length: 20 }, (_, index) => `k${index}`)
+  for (const topic of ['grown', 'same', 'chosen']) {
+    const partitionCount = topic === 'grown' ? 1 : 4
+    await oldClient.admin.createTopic({ name: topic, partitionCount })
+    for (const [index, key] of keys.entries())
+      await producer.send({ topic, key, value: '', ...(topic === 'chosen' && { partition: index % 4 }) })
+    if (topic === 'grown') await oldClient.admin.addPartitions(topic, 4)
+    await oldClient.admin.alterTopicConfig(topic, { set: { 'cleanup.policy': 'compact', 'min.insync.replicas': '3' } })
+  }
+  await run(`backup ${directory.path}`, 0, old)
+  await using target = await startTestBroker()
+  await run(`restore ${directory.path}`, 0, target)
+  assert.match(await run('topic describe grown', 0, target), /keys.moved +true/)
+  assert.match(await run('topic describe grown', 0, target), /min.insync.replicas +1 /)
+  for (const topic of ['same', 'chosen'])
+    assert.doesNotMatch(await run(`topic describe ${topic}`, 0, target), /keys.moved +true/)
+})
+
 /** Deletes a key of partition 0, and waits until compaction has removed its tombstone. */
 async function loseTombstone(topic: string, key: string): Promise<void> {
   await send(topic, [[key, null, 0]])

@@ -6,6 +6,7 @@ import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import { isCompacted } from '../../config/partition-config.ts'
 import {
   describeTopicConfig,
+  isKnownAt,
   normalizeTopicConfigs,
   resolveTopicConfig,
   type TopicConfigEntry,
@@ -317,7 +318,9 @@ export class TopicApi {
   async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {
     this.#broker.access.assert(context, 'describe-configs', 'topic', name)
     const { configs } = await this.#broker.lookup.topic(name)
-    return describeTopicConfig(configs, this.#broker.topicDefaults)
+    return describeTopicConfig(configs, this.#broker.topicDefaults).filter((entry) =>
+      isKnownAt(this.#broker.image(), entry),
+    )
   }
 
   async describe(context: RequestContext, filter: TopicFilter): Promise<TopicsDescription> {

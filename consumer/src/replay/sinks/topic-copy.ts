@@ -16,7 +16,7 @@ import { delay } from '@stratalog/client'
 import { checkOptions, fallbackOn, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
 import { crc32c, type LogRecord } from '@stratalog/proto/records'
 import { SCHEMA_ID_HEADERS } from '@stratalog/registry'
-import { hasKeySchemaVersions } from '../../moved-keys.ts'
+import { hasCurrentValues, hasKeySchemaVersions, hasMovedKeysIn } from '../../moved-keys.ts'
 import { lostDeletions, partitionError } from '../errors.ts'
 import { hasStartTime, plannedPartitions, type ReplaySplit, wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
@@ -227,10 +227,11 @@ class TopicCopy implements MergingSink {
         .settings?.({ topic, topicId }, { signal })
         .catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null))
       const configs = { ...settings?.inheritedConfigs, ...settings?.configs }
-      const hasMovedKeys = configs['keys.moved'] === 'true'
+      const isKeyed = this.joinsPartitions || hasCurrentValues(configs)
+      const hasMovedKeys = isKeyed
+        ? await hasMovedKeysIn(options.source, topic, configs, signal)
+        : configs['keys.moved'] === 'true'
       if (hasMovedKeys || (await hasKeySchemaVersions(schemas, topic, signal))) this.topicsNeedingTombstones.add(topic)
-      const isKeyed =
-        this.joinsPartitions || configs['cleanup.policy']?.includes('compact') || configs['table.mode'] === 'upsert'
       const cut = partitions.find(({ startOffset }) => startOffset > 0)
       if (cut !== undefined && manifest.from === 'earliest' && hasMovedKeys && isKeyed)
         throw lostDeletions({ topic, partition: cut.partition }, cut.startOffset)

@@ -82,6 +82,8 @@ async function restoreTopics(run: RestoreRun): Promise<void> {
     }
     topics = [...conflicts.keys()]
   }
+  for (const topic of plan.topics)
+    if (!run.skipped.has(topic.name) && !isOriginalTopicStillPresent(run, topic)) await configs.adjust(topic)
   configs.reportWarnings()
 }
 

@@ -1,10 +1,14 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
 import type { BackupTopic } from '@stratalog/bucket/backup'
+import { clusterSource } from '@stratalog/consumer'
+import { hasCurrentValues, hasMovedKeysIn } from '@stratalog/consumer/output'
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 import { TABLE_LOCATION } from '../table-settings.ts'
+
+const MIN_INSYNC = 'min.insync.replicas'
 
 /**
  * Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept.
@@ -71,6 +75,27 @@ export class TopicConfigRestore {
       if (Object.keys(set).length === 0) return
       await client.admin.alterTopicConfig(name, { set }, { signal })
       this.recordPinned(topic, Object.keys(set))
+    })
+  }
+
+  /**
+   * Adjusts a topic that has its records: lowers a `min.insync.replicas` that would reject all writes here, and sets
+   * `keys.moved` if the topic had grown below feature level 6, as `cluster upgrade` does.
+   */
+  async adjust({ name, saved }: PlannedTopic): Promise<void> {
+    const { client, options, targets } = this.#run
+    const { signal } = options
+    const configs = { ...saved.inheritedConfigs, ...saved.configs }
+    const { replicationFactor } = targets.get(name)!
+    await restoreItem(this.#run, `the settings of ${name}`, async () => {
+      if (Number(configs[MIN_INSYNC]) > replicationFactor) {
+        await client.admin.alterTopicConfig(name, { set: { [MIN_INSYNC]: String(replicationFactor) } }, { signal })
+        const message = `${MIN_INSYNC} of ${name} is now ${replicationFactor}, its replication factor, instead of ${configs[MIN_INSYNC]}`
+        options.onWarning({ code: 'SETTING_ADJUSTED', message, hint: 'raise both with `stratalog topic alter`' })
+      }
+      const mayHaveGrown = configs['keys.moved'] === undefined && hasCurrentValues(configs)
+      if (mayHaveGrown && (await hasMovedKeysIn(clusterSource(client), name, configs, signal)))
+        await client.admin.alterTopicConfig(name, { set: { 'keys.moved': 'true' } }, { signal })
     })
   }
 

@@ -12,6 +12,7 @@ import {
   type FileOrigin,
   hasKeySchemaVersions,
   hasMovedKeys,
+  hasMovedKeysIn,
   type Omission,
   omissionError,
   planRound,
@@ -367,7 +368,7 @@ async function mayHaveOldRecords(
   if (await hasKeySchemaVersions(await schemasOf(source, schemaRegistry, signal), name, signal)) return true
   if (client !== null) return await hasMovedKeys(client, name, signal)
   const settings = await source.settings?.(await source.topic(name, { signal }), { signal })
-  return settings?.configs['keys.moved'] === 'true'
+  return await hasMovedKeysIn(source, name, { ...settings?.inheritedConfigs, ...settings?.configs }, signal)
 }
 
 function reportOf({ ranges }: LogPart, bytes: number): LogFiles['report'] {
