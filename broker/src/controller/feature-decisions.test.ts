@@ -71,7 +71,7 @@ test('the level is raised permanently once every broker supports it', () => {
   brokers.refuse(
     upgrade(99),
     'FEATURE_UPDATE_FAILED',
-    new RegExp(`feature level is 99; .* supports up to ${FEATURE_LEVEL_MAX}`),
+    new RegExp(`feature level 99 cannot be enabled: .* supports up to ${FEATURE_LEVEL_MAX}`),
   )
 })
 

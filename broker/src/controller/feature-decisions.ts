@@ -30,7 +30,7 @@ export function decideUpgradeCluster(
   const { featureLevel: previousFeatureLevel } = image
   if (!Number.isSafeInteger(requested) || requested < 0 || requested > FEATURE_LEVEL_MAX) {
     return featureUpdateError(
-      `feature level is ${requested}; the active controller supports up to ${FEATURE_LEVEL_MAX}`,
+      `feature level ${requested} cannot be enabled: the active controller supports up to ${FEATURE_LEVEL_MAX}`,
     )
   }
   const levelByBroker = supportedLevels(image, context)

@@ -11,7 +11,7 @@ import type {
   PartitionCounts,
   QuorumDescription,
 } from '@stratalog/client'
-import { pluralize } from '@stratalog/proto'
+import { pluralize, StratalogError } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
@@ -121,7 +121,7 @@ function unhealthyError(cluster: ClusterDescription, unreachable: readonly numbe
   return new CommandError(
     'UNHEALTHY',
     `${text} (partitions: ${partitionText(partitions)})`,
-    worst?.kind === 'intent-unmet'
+    worst?.command && (worst.kind === 'intent-unmet' || partitions.leaderless + partitions.underReplicated === 0)
       ? `run \`${worst.command}\``
       : 'see `stratalog partition list --problems` and the logs of the brokers named',
     EXIT_STATUS.unhealthy,
@@ -142,6 +142,14 @@ export async function upgradeCluster(options: ClusterOptions<'dryRun'> & { reado
   await withClient(options, async ({ admin }) => {
     const cluster = await admin.describeCluster()
     const featureLevel = options.level ?? Math.max(...cluster.brokers.map((broker) => broker.featureLevelMax))
+    // A controller that does not know the level cannot name the other brokers.
+    const older = cluster.brokers
+      .filter((broker) => broker.featureLevelMax < featureLevel)
+      .map(({ brokerId }) => brokerId)
+    if (older.includes(cluster.controllerId!)) {
+      const message = `the cluster stays at feature level ${cluster.featureLevel}, because these brokers do not support level ${featureLevel}: ${older.join(', ')}`
+      throw new StratalogError('FEATURE_UPDATE_FAILED', message)
+    }
     const preview = await admin.upgradeCluster({ featureLevel, validateOnly: true })
     if (output === 'table') for (const sentence of preview.changes ?? []) writeOutput(`${escapeLine(sentence)}\n`)
     const change = validateOnly ? preview : await admin.upgradeCluster({ featureLevel })
