@@ -44,7 +44,7 @@ export class GroupPartition {
   /** When its revocation began, by `performance.now`. */
   revokedAtMs: number | null = null
   /** Completes when `onAssigned` has returned, or will not be called. */
-  readonly started: PromiseWithResolvers<void> = Promise.withResolvers()
+  readonly started: { readonly promise: Promise<void>; readonly resolve: () => void } = Promise.withResolvers<void>()
   /** The controllers of running handlers that have their own signal. They abort when the partition is lost. */
   readonly attempts: Set<AbortController> = new Set()
   readonly #revocation = new AbortController()

@@ -52,7 +52,7 @@ async function typeCheck(directory: string, sources: readonly string[], nodeType
     exactOptionalPropertyTypes: true,
     skipLibCheck: false,
     noEmit: true,
-    target: 'es2025',
+    target: 'es2022',
     lib: ['esnext'],
     module: 'nodenext',
     types: ['node'],
