@@ -146,7 +146,7 @@ function nameCell({ name, hasProblem, isLeaderless }: Topic) {
 }
 
 function sizeCell(topic: Topic) {
-  return [isListedByBucket(topic) && <span class="dim">in bucket </span>, <Bytes value={listedBytes(topic)} />]
+  return [<Bytes value={listedBytes(topic)} />, isListedByBucket(topic) && <span class="dim"> in bucket</span>]
 }
 
 function retentionText({ cleanupPolicy, retentionMs }: Topic) {
