@@ -117,6 +117,7 @@ test('a cluster upgrade marks the topics that have grown', async () => {
     })
     await using oldClient = createClient({ bootstrap: old.bootstrap })
     await oldClient.admin.addPartitions('grown', 8)
+    assert.match(await run('cluster upgrade --level 6', 1, old), /stays at feature level 5, .* level 6: 1$/m)
     assert.doesNotMatch(await run('topic describe grown', 0, old), /keys.moved +true/)
   }
   await using upgraded = await startTestBroker({ dataDir })
