@@ -126,7 +126,7 @@ test('a cluster upgrade marks the topics that have grown', async () => {
   assert.doesNotMatch(await run('topic describe same', 0, upgraded), /keys.moved +true/)
 })
 
-test('a restore marks the topics that had grown below feature level 6, and leaves them writable', async () => {
+test('a restore marks the topics that had grown below feature level 6', async () => {
   using directory = new TemporaryDirectory()
   await using old = await startTestBroker({ dependencies: { featureLevelMax: 5 } })
   await using oldClient = createClient({ bootstrap: old.bootstrap })
@@ -138,13 +138,12 @@ test('a restore marks the topics that had grown below feature level 6, and leave
     for (const [index, key] of keys.entries())
       await producer.send({ topic, key, value: '', ...(topic === 'chosen' && { partition: index % 4 }) })
     if (topic === 'grown') await oldClient.admin.addPartitions(topic, 4)
-    await oldClient.admin.alterTopicConfig(topic, { set: { 'cleanup.policy': 'compact', 'min.insync.replicas': '3' } })
+    await oldClient.admin.alterTopicConfig(topic, { set: { 'cleanup.policy': 'compact' } })
   }
   await run(`backup ${directory.path}`, 0, old)
   await using target = await startTestBroker()
   await run(`restore ${directory.path}`, 0, target)
   assert.match(await run('topic describe grown', 0, target), /keys.moved +true/)
-  assert.match(await run('topic describe grown', 0, target), /min.insync.replicas +1 /)
   for (const topic of ['same', 'chosen'])
     assert.doesNotMatch(await run(`topic describe ${topic}`, 0, target), /keys.moved +true/)
 })

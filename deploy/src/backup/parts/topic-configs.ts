@@ -79,7 +79,7 @@ export class TopicConfigRestore {
   }
 
   /**
-   * Adjusts a topic that has its records: lowers a `min.insync.replicas` that would reject all writes here, and sets
+   * Adjusts a topic that has its records: lowers `min.insync.replicas` with the replication factor, and sets
    * `keys.moved` if the topic had grown below feature level 6, as `cluster upgrade` does.
    */
   async adjust({ name, saved }: PlannedTopic): Promise<void> {
@@ -88,7 +88,7 @@ export class TopicConfigRestore {
     const configs = { ...saved.inheritedConfigs, ...saved.configs }
     const { replicationFactor } = targets.get(name)!
     await restoreItem(this.#run, `the settings of ${name}`, async () => {
-      if (Number(configs[MIN_INSYNC]) > replicationFactor) {
+      if (replicationFactor < Math.min(Number(configs[MIN_INSYNC]), saved.replicationFactor)) {
         await client.admin.alterTopicConfig(name, { set: { [MIN_INSYNC]: String(replicationFactor) } }, { signal })
         const message = `${MIN_INSYNC} of ${name} is now ${replicationFactor}, its replication factor, instead of ${configs[MIN_INSYNC]}`
         options.onWarning({ code: 'SETTING_ADJUSTED', message, hint: 'raise both with `stratalog topic alter`' })

@@ -29,7 +29,7 @@ function startWithBucketOf({ bucketUrl }: TieredCluster, settings: object = {}):
   return startTiered({ settingsOf: () => ({ 'remote.storage.url': bucketUrl, ...settings }) })
 }
 
-suite('a restore from tiered history', { concurrency: true }, () => {
+suite('a restore from tiered history', { concurrency: 4 }, () => {
   for (const [moment, isHeld] of [
     ['before its first manifest', isTopicPut],
     ['while it copies', isObjectPut],
@@ -94,6 +94,16 @@ suite('a restore from tiered history', { concurrency: true }, () => {
       topics.map(({ replicationFactor }) => replicationFactor),
       [1, 3],
     )
+  })
+
+  test('lowers min.insync.replicas with the replication factor, so that the topic accepts writes', async () => {
+    await using source = await startTiered({ brokerCount: 3 })
+    await createTiered(source, 't', { 'min.insync.replicas': '3' })
+    await source.run(['bucket', 'sync'])
+    await using target = await startTiered()
+    const { stderr } = await target.run(['restore', source.bucketUrl])
+    assert.match(stderr, /SETTING_ADJUSTED.*min.insync.replicas of t is now 1/)
+    assert.deepEqual(await writeKeys(target, 't', 1), await readKeys(target, 't'))
   })
 
   test('lowers offsets beyond the uploaded records, and names what it lacks', async () => {
