@@ -17,8 +17,8 @@ const ARTIFACTS = [
   'org.apache.iceberg:iceberg-core:1.12.0:tests',
   'org.eclipse.jetty.ee10:jetty-ee10-servlet:12.0.22',
   'org.xerial:sqlite-jdbc:3.50.3.0',
-  'org.apache.hadoop:hadoop-client-api:3.4.2',
-  'org.apache.hadoop:hadoop-client-runtime:3.4.2',
+  'org.apache.hadoop:hadoop-client-api:3.5.0',
+  'org.apache.hadoop:hadoop-client-runtime:3.5.0',
 ]
 const TABLES = { events: {}, users: { 'table.mode': 'upsert' } }
 const SHARED = {
@@ -32,7 +32,7 @@ const random = testRandom('company-catalog')
 
 async function startSite(stack: AsyncDisposableStack) {
   const directory = stack.use(new TemporaryDirectory())
-  const libraries = await installJars('iceberg-catalog-1.12.0', ARTIFACTS)
+  const libraries = await installJars('iceberg-catalog-1.12.0-hadoop-3.5.0', ARTIFACTS)
   const jars = await compileJava('tables/RestCatalogServer.java', libraries, directory.path)
   const [port = 0] = await freePorts(1)
   const uri = `http://127.0.0.1:${port}`

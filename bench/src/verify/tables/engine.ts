@@ -1,6 +1,8 @@
 /** PyIceberg, DuckDB and Spark at pinned versions, each as a process that reads tables on request. */
+import assert from 'node:assert/strict'
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -35,6 +37,9 @@ const PYICEBERG = ['pyiceberg==0.12.0', PYARROW]
 const DUCKDB = ['duckdb', 'duckdb-extension-iceberg', 'duckdb-extension-avro', 'duckdb-extension-httpfs']
 const DUCKDB_VERSION = '1.5.5'
 const SPARK_VERSION = '4.1.4'
+/** Iceberg supports no later Spark, and this one fails or hangs on Java 25. The default is Debian's directory. */
+const SPARK_JAVA_HOME =
+  process.env['SPARK_JAVA_HOME'] ?? `/usr/lib/jvm/java-17-openjdk-${process.arch.replace('x64', 'amd64')}`
 const ICEBERG_VERSION = '1.12.0'
 const ICEBERG_JARS = ['iceberg-spark-runtime-4.1_2.13', 'iceberg-aws-bundle']
 /** That of Spark's own Hadoop. */
@@ -110,6 +115,7 @@ async function install(
     const duckdb = [...DUCKDB.map((each) => `${each}==${DUCKDB_VERSION}`), PYARROW]
     return { args: [], env: { PYTHONPATH: await installPythonPackage(...(name === 'duckdb' ? duckdb : PYICEBERG)) } }
   }
+  assert.ok(existsSync(SPARK_JAVA_HOME), `Spark ${SPARK_VERSION} needs Java 17: set SPARK_JAVA_HOME to its directory`)
   const env = await sparkEnvironment(directory, `pyspark==${SPARK_VERSION}`)
   const iceberg = ICEBERG_JARS.map((id) => `org.apache.iceberg:${id}:${ICEBERG_VERSION}`)
   const jars = [
@@ -119,7 +125,10 @@ async function install(
     )),
   ]
   const pythonPath = [env['PYTHONPATH'], await installPythonPackage(PYARROW)].join(delimiter)
-  return { args: [jars.join(delimiter), directory], env: { ...env, PYTHONPATH: pythonPath } }
+  return {
+    args: [jars.join(delimiter), directory],
+    env: { ...env, PYTHONPATH: pythonPath, JAVA_HOME: SPARK_JAVA_HOME },
+  }
 }
 
 /** Omits the logging libraries and Scala's, which Spark has in other versions. */
