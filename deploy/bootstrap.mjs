@@ -105,6 +105,8 @@ function fail(message, hint) {
 // While a child process runs, a listener passes the signal to it.
 watchLauncher(() => process.emit('SIGTERM', 'SIGTERM') || process.exit(128 + constants.signals.SIGTERM))
 process.chdir(root)
+// Applies `.python-version` also to the programs that tests start in temporary directories.
+process.env.PYENV_DIR = root
 const [name = 'demo', ...taskArgs] = process.argv.slice(2)
 const task = TASKS[name]
 if (task === undefined) fail(`unknown task ${name}`, `one of ${Object.keys(TASKS).join(', ')}`)
