@@ -55,8 +55,8 @@ const RULES: readonly Rule[] = [
     predicates: ['has no writer', 'have no writer'],
     find: (table, nowMs) => {
       if (!lacksWriter(table, nowMs)) return null
-      const text = `It lacks ${pluralize(table.lagRecords ?? 0, 'record')}. Start a writer with \`stratalog table run\`.`
-      return { text, sinceAtMs: table.writerlessSinceMs }
+      const lag = table.lagRecords ? `It lacks ${pluralize(table.lagRecords, 'record')}. ` : ''
+      return { text: `${lag}Start a writer with \`stratalog table run\`.`, sinceAtMs: table.writerlessSinceMs }
     },
   },
   {
