@@ -15,7 +15,7 @@ import {
   textOfBytes,
   truncatingConverter,
 } from './conversion.ts'
-import { formerNameOf } from './match-fields.ts'
+import { defaultFor, formerNameOf } from './match-fields.ts'
 import {
   DECIMAL_PRECISION_MAX,
   type FieldDefault,
@@ -105,13 +105,11 @@ function structConverter({ fields }: TableStruct, path: string, isDecoded: boole
     const formerNames = isDecoded ? (history?.formerNames ?? []).map(formerNameOf) : []
     const [fallback] = hasOneRecordType ? (history?.defaults ?? []) : []
     const convert = jsonConverter(type, `${path}.${sourceOf(field)}`, isDecoded)
-    return {
-      name,
-      source: sourceOf(field),
-      formerNames,
-      convert,
-      absent: fallback ? defaultCell(fallback, type) : null,
-    }
+    const cell = fallback ? defaultCell(fallback, type) : null
+    // A record that lacks the field may also be from after the field was dropped.
+    const absent = (schemaId: number | null): TableValue =>
+      fallback && defaultFor(field, fallback.matchNames, schemaId) ? cell : null
+    return { name, source: sourceOf(field), formerNames, convert, absent }
   })
   const known = new Set(members.flatMap(({ source, formerNames }) => [source, ...formerNames]))
   return (object: Readonly<Record<string, unknown>>, report) => {
@@ -119,7 +117,11 @@ function structConverter({ fields }: TableStruct, path: string, isDecoded: boole
     for (const { name, source, formerNames, convert, absent } of members) {
       let value = ownField(object, source)
       for (const formerName of formerNames) if (value === undefined) value = ownField(object, formerName)
-      setOwn(struct, name, value === undefined ? absent : value === null ? null : convert(value as never, report))
+      setOwn(
+        struct,
+        name,
+        value === undefined ? absent(report.schemaId) : value === null ? null : convert(value as never, report),
+      )
     }
     for (const name of Object.keys(object)) if (!known.has(name)) report.unknownField(`${path}.${name}`)
     return struct
