@@ -26,6 +26,8 @@ export class GroupLedger {
   readonly #indexByBaseOffset = new Map<number, number>()
   /** Next sequence of each producer and epoch. */
   readonly #sequences = new Map<string, number>()
+  /** The epoch in each producer's last transaction marker. */
+  readonly #markerEpochs = new Map<number, number>()
   /** The base offset of each producer's last batch of records. */
   readonly lastOffsetsByProducer: Map<number, number> = new Map()
   acknowledgedCount = 0
@@ -79,6 +81,7 @@ export class GroupLedger {
     this.#indexByBaseOffset.set(batch.base, this.batches.length)
     this.batches.push(batch)
     this.#checkSequence(batch, reportedBy)
+    this.#checkFencing(batch, reportedBy)
     const claim = this.#claims.get(batch.base)
     if (claim === undefined) return
     this.#claims.delete(batch.base)
@@ -170,6 +173,19 @@ export class GroupLedger {
     )
     this.#sequences.set(key, next + recordCount)
     this.lastOffsetsByProducer.set(producerId, batch.base)
+  }
+
+  #checkFencing(batch: BatchInfo, reportedBy: string): void {
+    const { producerId, producerEpoch, outcome } = batch
+    if (producerId === null || producerEpoch === null) return
+    const epochMin = this.#markerEpochs.get(producerId) ?? 0
+    if (outcome !== null) this.#markerEpochs.set(producerId, Math.max(epochMin, producerEpoch))
+    assertInvariant(
+      batch.isControl || producerEpoch >= epochMin,
+      'marker-ends-writes',
+      () =>
+        `${this.name}: ${reportedBy} has ${describe(batch)} of epoch ${producerEpoch} after a marker of ${epochMin}`,
+    )
   }
 }
 

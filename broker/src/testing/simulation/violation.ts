@@ -33,6 +33,8 @@ export type InvariantName =
   /** Each sequence of a producer is in the log once, in order. */
   | 'dedupe-exact'
   | 'sequence-consecutive'
+  /** No batch of a transaction follows its marker. */
+  | 'marker-ends-writes'
   /**
    * While one clock is wrong by days, no broker expires data early, dates it back, or removes a record of a topic that
    * keeps a week.
