@@ -98,19 +98,17 @@ test('after a crash an interrupted truncation is complete or has not happened', 
 })
 
 test('after a crash during a truncation it is still known which transactions were aborted', async () => {
-  const subject = await logFixture()
-  const log = await subject.open()
-  log.append([dataBatch({ baseOffset: 0, producerId: 7, transactional: true })])
-  log.append([markerBatch({ baseOffset: 1, epoch: 1, producerId: 7, isCommit: false, firstOffset: 0 })])
-  // Each has an entry in the index, from which the next start reads.
-  appendBatches(log, 5, 5_000)
-  await log.flush()
-  const written = subject.fileSystem
   for (let isStopped = true, stop = 1; isStopped; stop++) {
-    subject.fileSystem = written.kill()
-    const cut = await subject.open()
+    // A new log each time, because a start writes the indexes that the truncation must write here.
+    const subject = await logFixture()
+    const log = await subject.open()
+    log.append([dataBatch({ baseOffset: 0, producerId: 7, transactional: true })])
+    log.append([markerBatch({ baseOffset: 1, epoch: 1, producerId: 7, isCommit: false, firstOffset: 0 })])
+    // Each has an entry in the index, from which the next start reads.
+    appendBatches(log, 5, 5_000)
+    await log.flush()
     subject.fileSystem.stopAtOperation(stop)
-    await errorCodeOf(cut.truncateTo(toOffset(6)))
+    await errorCodeOf(log.truncateTo(toOffset(6)))
     isStopped = subject.fileSystem.stopped
     subject.fileSystem = subject.fileSystem.kill()
     const { transactions, logEndOffset } = await subject.open()

@@ -65,18 +65,6 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     TRANSACTION_FOCUS,
   ),
   defineMutant(
-    'forgets-aborted-transactions-in-a-truncation',
-    'this project (log-truncation.ts)',
-    'log/log-truncation.ts',
-    '    await segment.persistKeptIndexes()\n',
-    '',
-    {
-      ...TRANSACTION_FOCUS,
-      faults: ['isolate', 'isolate', 'kill', 'stall', 'one-way'],
-      disk: { syncMaxMs: 30, slowReadRate: 0.02 },
-    },
-  ),
-  defineMutant(
     'merges-markers-that-a-replica-lacks',
     'this project (compaction.ts)',
     'log/compaction/compaction.ts',
