@@ -169,6 +169,9 @@ export class ValueChecker {
       case 'bytes': {
         const isText =
           view === 'latest' ? typesIn(field.type).some(({ kind }) => kind === 'string') : kinds.has('string')
+        // Without a schema, text such as "12" among numbers is a number.
+        const mayBeNumber = this.#chain.format === 'PLAIN' && kinds.size > 1 && isDecimal(expected) && isDecimal(text)
+        if (mayBeNumber && typeof found !== 'string') return compareDecimals(text, expected) === 0
         const bytes = Buffer.from(expected)
         return isText ? found === expected : [bytes.toString('base64'), `0x${bytes.toString('hex')}`].includes(text)
       }
