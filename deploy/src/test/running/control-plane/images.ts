@@ -10,7 +10,8 @@ export const CACHE: string = join(
   'stratalog-tests',
   'kubernetes',
 )
-const BASE = 'localhost/node-base'
+const BASE_NAME = `node-base:${process.versions.node}`
+const BASE = `localhost/${BASE_NAME}`
 
 export interface Image {
   /** The directory of its files. */
@@ -35,7 +36,7 @@ export function hasImage(name: string): boolean {
 function buildBase(): void {
   const root = join(CACHE, 'base')
   rmSync(root, { recursive: true, force: true })
-  runTool('debootstrap', ['--variant=minbase', 'bookworm', root])
+  runTool('debootstrap', ['--variant=minbase', '--include=libatomic1', 'bookworm', root])
   for (const path of ['dev', 'var/cache/apt/archives', 'usr/share/doc', 'usr/share/locale'])
     rmSync(join(root, path), { recursive: true })
   mkdirSync(join(root, 'var/cache/apt/archives/partial'), { recursive: true })
@@ -62,7 +63,7 @@ function buildBase(): void {
 
 export function buildImage(source: string, name: string): void {
   mkdirSync(CACHE, { recursive: true })
-  if (!hasImage('node-base:latest')) buildBase()
+  if (!hasImage(BASE_NAME)) buildBase()
   const file = join(source, 'deploy/container/Dockerfile')
   const options = [
     '--quiet',
