@@ -10,7 +10,7 @@ export const INTENT_MUTANTS: readonly Mutant[] = [
     SOURCE,
     'controller/feature-decisions.ts',
     'return Math.min(FEATURE_LEVEL_MAX, ...levels)',
-    'return levels.length < controllerLevels.length ? 1 : FEATURE_LEVEL_MAX',
+    'return levels.length < controllerLevels.length ? FEATURE_LEVEL_MAX - 1 : FEATURE_LEVEL_MAX',
     { layout: 'three-hosts' },
   ),
   defineMutant(
