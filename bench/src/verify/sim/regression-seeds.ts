@@ -93,6 +93,11 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
   [887283752, 'a diverged standby was kept, because both histories ended with equal leader changes'],
 ])
 
+/** The same for `--tiering --rollbacks`. */
+export const ROLLBACK_SEEDS: ReadonlyMap<number, string> = new Map([
+  [670340310, 'after the restore, the simulation took the membership of a replica that was behind for the newest'],
+])
+
 /** The same for `--schemas`. */
 export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
   [266625525, "a controller that had missed another's first registration took its vote after it had lost its disk"],

@@ -8,6 +8,7 @@ import { assertSeeds } from './assert-seeds.ts'
 import {
   CONVERGENCE_SEEDS,
   KEY_SEEDS,
+  ROLLBACK_SEEDS,
   SCHEMA_DISASTER_SEEDS,
   SCHEMA_SEEDS,
   SITE_LOSS_SEEDS,
@@ -33,7 +34,7 @@ test('a cluster that has lost a majority is recovered, and keeps what the plan p
 
 test('tiered topics continue from the bucket after a disaster, and keep their records after a restore', async () => {
   await assertSeeds({ seeds: [...fixedSeeds(1), ...TIERING_DISASTER_SEEDS.keys()], faults: 'tieringDisasters' })
-  await assertSeeds({ seeds: fixedSeeds(1), faults: 'rollbacks' })
+  await assertSeeds({ seeds: [...fixedSeeds(1), ...ROLLBACK_SEEDS.keys()], faults: 'rollbacks' })
 })
 
 test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {

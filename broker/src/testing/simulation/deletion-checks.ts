@@ -76,6 +76,15 @@ export class DeletionChecks {
     return this.#memberships.get(group)?.highWatermark ?? 0
   }
 
+  /** Returns a function that gives other checks what is committed now, so that they ignore replicas that are behind. */
+  save(): (checks: DeletionChecks) => void {
+    const [image, memberships] = [this.#image, [...this.#memberships]]
+    return (checks) => {
+      checks.#image = image
+      for (const [group, known] of memberships) checks.#memberships.set(group, known)
+    }
+  }
+
   /** Accepts that the metadata continues from an earlier offset. */
   forgetMetadata(): void {
     this.#image = null

@@ -8,6 +8,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import type { ClientPartition } from '../client-host.ts'
 import { Clients } from '../clients.ts'
+import type { DeletionChecks } from '../deletion-checks.ts'
 import { Healing } from '../healing.ts'
 import type { BatchInfo } from '../log-image.ts'
 import { Observer } from '../observer.ts'
@@ -36,6 +37,7 @@ export class Rollback {
   readonly #tiered: TieredRun
   readonly #disks = new Map<number, DiskCopy>()
   readonly #groups = new Map<string, SavedGroup>()
+  #restoreChecks: (checks: DeletionChecks) => void = () => undefined
 
   constructor(cluster: SimCluster, observer: Observer, tiered: TieredRun) {
     this.#cluster = cluster
@@ -61,6 +63,7 @@ export class Rollback {
     const silentAtMs = bucket!.settledAtMs
     await world.run(() => world.now > silentAtMs)
     const observer = new Observer(world)
+    this.#restoreChecks(observer.deletions)
     const cluster = new SimCluster(world, options, observer, bucket!)
     const clients = new Clients(cluster, observer, null)
     const tiered = new TieredRun(cluster, clients, observer, this.#tiered)
@@ -101,6 +104,7 @@ export class Rollback {
       world.after(broker.id, () => broker.start())
     }
     for (const broker of brokers) this.#disks.set(broker.id, broker.disk.copy())
+    this.#restoreChecks = this.#observer.deletions.save()
     for (const { group, ledger } of this.#tiered.observer.partitions) {
       const ends = brokers.map((broker) => this.#observer.contentOf(broker, group)?.end ?? 0)
       this.#groups.set(group, { committed: [...ledger.batches], logEnd: Math.max(ledger.end, ...ends) })
