@@ -62,6 +62,8 @@ export class SimClassicMember {
   isDead = false
   /** Whether the member has missed a generation. It then keeps reading, unaware that its partitions were reassigned. */
   hasMissedGeneration = false
+  /** Whether the member's application hangs after its next JoinGroup, so that only its heartbeats continue. */
+  hangsAfterJoin = false
   /**
    * The version of the topic catalog from which this member computed the last assignment; -1 unless it is the leader.
    * The member rejoins when the version changes.
@@ -169,7 +171,17 @@ export class SimClassicMember {
     // The flag stays set until a SyncGroup response arrives, because that response may be lost.
     this.hasMissedGeneration ||= leaderId !== '' && generation > this.generation + 1
     this.generation = generation
-    const { topics } = this.#world
+    if (this.hangsAfterJoin) {
+      this.die()
+      this.#heartbeatUntilRejected()
+      return
+    }
+    const { topics, isFaulty, random } = this.#world
+    // An interrupted client joins again, and still has the partitions that SyncGroup would have revoked.
+    if (isFaulty && leaderId === '' && random.chance(0.2)) {
+      this.#join()
+      return
+    }
     const isLeader = leaderId === memberId
     this.#assignedVersion = isLeader ? topics.version : -1
     const assignments = isLeader && !skipsAssignment ? assignAsLeader(members, topics) : new Map<string, Buffer>()
@@ -231,6 +243,16 @@ export class SimClassicMember {
       if (this.#assignedVersion >= 0 && this.#assignedVersion !== this.#world.topics.version) this.#join()
     }
     this.#schedule(HEARTBEAT_MS, () => this.#heartbeat())
+  }
+
+  #heartbeatUntilRejected(): void {
+    this.#world.sendRequest(
+      (shard, nowMs) => shard.classic.heartbeat(this.groupId, this.#identity, nowMs),
+      (response) => {
+        if (response instanceof StratalogError && response.code !== 'REBALANCE_IN_PROGRESS') return
+        this.#world.timeline.after(HEARTBEAT_MS, () => this.#heartbeatUntilRejected())
+      },
+    )
   }
 
   #processRecords(): void {

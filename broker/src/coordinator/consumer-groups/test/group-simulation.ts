@@ -444,6 +444,12 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#isFaulty = false
     this.#coordinator.failOver(this.#topics)
     for (const member of [...this.#members, ...this.#classicMembers]) member.resume()
+    // It joins after the other rebalances, which would remove it too.
+    this.timeline.after(HEALING_MS / 2, () => {
+      const hanging = new SimClassicMember(this, CLASSIC_GROUP_ID, 'hanging', null, this.#isCooperative)
+      hanging.hangsAfterJoin = true
+      this.#classicMembers.push(hanging)
+    })
     for (const groupId of GROUP_IDS) {
       const roll = this.random.below(4)
       if (roll < 2) this.#addMember(groupId)

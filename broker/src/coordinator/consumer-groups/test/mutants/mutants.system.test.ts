@@ -1,4 +1,4 @@
-/** Mutation tests of groups. `MUTANTS=all` runs every mutant. */
+/** Mutation tests of groups. The long part `group-mutants` runs every mutant. */
 import { testMutantCatalogue } from 'raft-ts/testing'
 import { GROUP_MUTANTS, QUICK_GROUP_MUTANTS } from './catalogue.ts'
 

@@ -1,4 +1,4 @@
-/** Mutation tests of queues. `MUTANTS=all` runs every mutant. */
+/** Mutation tests of queues. The long part `queue-mutants` runs every mutant. */
 import { testMutantCatalogue } from 'raft-ts/testing'
 import { QUEUE_MUTANTS, QUICK_QUEUE_MUTANTS } from './catalogue.ts'
 

@@ -1,4 +1,4 @@
-/** Mutation tests of transactions. `MUTANTS=all` runs every mutant. */
+/** Mutation tests of transactions. The long part `transaction-mutants` runs every mutant. */
 import { testMutantCatalogue } from 'raft-ts/testing'
 import { QUICK_TRANSACTION_MUTANTS, TRANSACTION_MUTANTS } from './catalogue.ts'
 

@@ -1,4 +1,4 @@
-/** Mutation tests for delayed jobs. `MUTANTS=all` runs every mutant. */
+/** Mutation tests for delayed jobs. The long part `queue-mutants` runs every mutant. */
 import { testMutantCatalogue } from 'raft-ts/testing'
 import { DELAYED_MUTANTS, QUICK_DELAYED_MUTANTS } from './catalogue.ts'
 
