@@ -106,6 +106,7 @@ export class Release {
   async startWriting(): Promise<void> {
     await eventually(() => this.#client.admin.createTopic({ name: TOPIC, partitionCount: PARTITIONS.length }))
     this.#writing = this.#write().catch((error: unknown) => void this.#faults.push(`a write has failed: ${error}`))
+    await until(() => this.#acknowledged.size >= PARTITIONS.length, 'a record in each partition', WAIT_MS)
   }
 
   /** Verifies the records and the majorities, and uninstalls the release. Returns the number of records. */
@@ -153,7 +154,9 @@ export class Release {
     try {
       const partitions = await this.#client.admin.describePartitions({ includeInternal: true })
       for (const { topic, partition, replicas } of partitions) {
-        const voters = replicas.filter(({ role }) => role !== 'learner')
+        // A leader knows its voters, so a replica that it reports as missing has not been added yet.
+        const hasLeader = replicas.some(({ role }) => role === 'leader')
+        const voters = replicas.filter(({ role }) => role !== 'learner' && (role !== 'missing' || !hasLeader))
         const inSync = voters.filter(
           ({ brokerId, caughtUp }) => caughtUp && remaining.includes(`stratalog-${brokerId}`),
         )
