@@ -3,10 +3,11 @@
  * the real queue and a reference model. A `History` is one test run, with its broker, its model and a log of its steps.
  */
 import assert from 'node:assert/strict'
+import { clusterSource } from '@stratalog/consumer'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { DAY_MS, GROUPS, type History } from './history.ts'
 import { QUEUE } from './model.ts'
-import { acknowledgeHeld } from './worker-steps.ts'
+import { acknowledgeHeld, PRIORITY_PARTITIONS } from './worker-steps.ts'
 
 /** Limits how far the steps advance the clock, so that no dead letter reaches its retention of 30 days. */
 const DAYS_MAX = 22
@@ -39,12 +40,24 @@ export async function redrive(history: History): Promise<void> {
   const all = await Array.fromAsync(dead.jobs())
   const letters = all.length === 0 || history.chance(0.5) ? all : [history.pick(all)]
   history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
+  const endsBefore = await priorityEnds(history)
   assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
+  const addedCounts = (await priorityEnds(history)).map((end, partition) => end - endsBefore[partition]!)
   for (const { value, group } of letters) {
-    model.redrive(
-      model.deadLetters.find((letter) => letter.group === group && letter.spec.value === JSON.parse(`${value}`))!,
-    )
+    const letter = model.deadLetters.find((each) => each.group === group && each.spec.value === JSON.parse(`${value}`))!
+    model.redrive(letter)
+    // A redriven job keeps its original id, so only the log shows its priority.
+    const { priority } = letter.spec
+    if (addedCounts.length > 0)
+      assert.ok(addedCounts[PRIORITY_PARTITIONS[priority]]!-- > 0, `${value} is not ${priority}`)
   }
+}
+
+/** Returns the end offset of each partition; none unless the priority alone decides the partition. */
+async function priorityEnds({ client, model: { config } }: History): Promise<number[]> {
+  if (!config.hasPriorities || config.isKeyOrdered) return []
+  const partitions = Object.values(PRIORITY_PARTITIONS).map((partition) => ({ topic: QUEUE, partition }))
+  return (await clusterSource(client).bounds(partitions)).map(({ visibleEnd }) => visibleEnd)
 }
 
 export async function removeJob(history: History): Promise<void> {

@@ -9,7 +9,7 @@ import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History } from './histo
 import { type Entry, QUEUE } from './model.ts'
 import { withinDeadline } from './observations.ts'
 
-const PRIORITY_PARTITIONS = { normal: 0, high: 1, low: 2 }
+export const PRIORITY_PARTITIONS = { normal: 0, high: 1, low: 2 } as const
 const OUTCOMES = ['done', 'done', 'done', 'fail', 'retry now', 'retry now', 'retry later'] as const
 
 export async function take(history: History): Promise<void> {
