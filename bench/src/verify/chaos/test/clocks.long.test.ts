@@ -90,7 +90,7 @@ function untilHealth({ client }: ChaosCluster, pattern: RegExp): Promise<void> {
 test('one wrong clock of three expires nothing and dates nothing back; all three do expire', { skip }, async () => {
   await using cluster = await startCluster(3)
   setClock(1, -8)
-  await untilHealth(cluster, /broker 1.*its clock is [78] days behind/)
+  await untilHealth(cluster, /broker 1.*its clock is [78] d [^:]*behind/)
   await writeState(cluster)
   setClock(1, 0)
   for (const broker of cluster.brokers) {
@@ -98,7 +98,7 @@ test('one wrong clock of three expires nothing and dates nothing back; all three
     await untilHealth(cluster, /^$/)
     await cluster.client.admin.transferLeader('replicated', 0, brokerId)
     setClock(brokerId, 8)
-    const isAhead = new RegExp(`^broker ${brokerId}.*its clock is [78] days ahead[^\\n]*$`)
+    const isAhead = new RegExp(`^broker ${brokerId}.*its clock is [78] d [^:]*ahead[^\\n]*$`)
     await untilHealth(cluster, isAhead)
     await assertKept(cluster)
     await broker.stop()
@@ -116,7 +116,7 @@ test('two brokers expire nothing while their clocks disagree, and report that th
   await using cluster = await startCluster(2)
   await writeState(cluster)
   setClock(2, 8)
-  await untilHealth(cluster, /broker 2.*its clock is [78] days ahead/)
+  await untilHealth(cluster, /broker 2.*its clock is [78] d [^:]*ahead/)
   await assertKept(cluster)
   await cluster.stop()
   await cluster.heal()
