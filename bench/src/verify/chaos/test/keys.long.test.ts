@@ -12,13 +12,23 @@ import { type KeysReport, runKeys } from '../keys/run-keys.ts'
 const SOURCES = new URL('../../../../../broker/src/', import.meta.url)
 const APPLY_MUTANT = new URL('../raft-ts/src/testing/harness/apply-mutant.ts', SOURCES)
 const MUTANTS = [
-  defineMutant(
-    'ignores-writes-in-flight',
-    'nats-server issue 4320',
-    'keys/key-leader.ts',
-    'const { last } = watch',
-    'const last = seen',
-  ),
+  {
+    name: 'ignores-writes-in-flight',
+    source: 'nats-server issue 4320',
+    // All of them. Real clients rarely hit the narrower races, for which the simulation has its own mutants.
+    edits: [
+      {
+        file: 'keys/key-leader.ts',
+        find: 'path.proposed.watch(query.fingerprint)',
+        replace: "path.proposed.watch('')",
+      },
+      {
+        file: 'keys/key-reads.ts',
+        find: 'const proposed = path.proposed.lastOf(fingerprint)',
+        replace: 'const proposed = null',
+      },
+    ],
+  },
   defineMutant(
     'compares-before-duplicate-check',
     'this project',
