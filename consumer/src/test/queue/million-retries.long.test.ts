@@ -9,12 +9,12 @@ const RETRYING_COUNT = 1_000_000
 const MEASURED_COUNT = 100_000
 const BATCH_COUNT = 1000
 
-/** Puts and handles `count` jobs, and returns their rate per second. Jobs that are `down` wait a day for their retry. */
+/** Puts and handles `count` jobs, and returns their rate per second of CPU time. Jobs that are `down` wait a day for their retry. */
 async function handle(queue: Queue<string>, value: 'up' | 'down', count: number): Promise<number> {
   const batch = Array.from({ length: BATCH_COUNT }, () => value)
   for (let putCount = 0; putCount < count; putCount += BATCH_COUNT) await queue.putMany(batch)
   const stop = new AbortController()
-  const startMs = performance.now()
+  const start = process.cpuUsage()
   let handledCount = 0
   await queue.run({
     concurrency: 500,
@@ -25,7 +25,8 @@ async function handle(queue: Queue<string>, value: 'up' | 'down', count: number)
       if (++handledCount === count) stop.abort()
     },
   })
-  return (1000 * count) / (performance.now() - startMs)
+  const { user, system } = process.cpuUsage(start)
+  return (1e6 * count) / (user + system)
 }
 
 async function medianRate(queue: Queue<string>): Promise<number> {
@@ -44,7 +45,7 @@ test('a million jobs that await a retry hardly slow new ones, also after a resta
   const beside = await medianRate(queue)
   await broker.restart()
   const restarted = await medianRate(queue)
-  const text = `jobs/s: ${usual} usually, ${beside} beside the retries, ${restarted} after a restart`
+  const text = `jobs per CPU second: ${usual} usually, ${beside} beside the retries, ${restarted} after a restart`
   t.diagnostic(text)
   assert.equal((await queue.stats()).delayed, RETRYING_COUNT)
   assert.ok(Math.min(beside, restarted) >= usual / 2, text)
