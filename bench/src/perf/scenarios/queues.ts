@@ -2,7 +2,7 @@
 import { ok } from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
-import { createQueue, type Queue, type QueueOptions } from '@stratalog/consumer'
+import { createQueue, type Job, type Queue, type QueueOptions } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { z } from 'zod'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
@@ -18,6 +18,7 @@ const parametersSchema = z.strictObject({
   putCount: positiveInteger,
   keyCount: positiveInteger,
   floodCount: positiveInteger,
+  retryCount: positiveInteger,
 })
 
 /** A queue of either system. */
@@ -36,6 +37,7 @@ const CALLS_IN_FLIGHT = 100
 const LOOKUP_COUNT = 2000
 const BATCH_COUNT = 1000
 const JOBS_PER_KEY = 3
+const DAY_MS = 24 * 3_600_000
 const PROBE_COUNT = 500
 const PROBE_INTERVAL_MS = 20
 const FAILOVER_WAIT_MS = 10_000
@@ -48,8 +50,11 @@ export const queuesScenario = defineScenario(parametersSchema, (counts, context)
       await using client = createClient({ bootstrap: stratalogCluster(system).bootstrap })
       if (isReplicated(contender.durabilityClass))
         return await measureFlood(client, requireCrashable(system), scaled(counts.floodCount))
-      const calls = await measureCalls(client, directory, scaled(counts.putCount))
-      return [...calls, ...(await measureManyKeys(client, scaled(counts.keyCount)))]
+      return [
+        ...(await measureCalls(client, directory, scaled(counts.putCount))),
+        ...(await measureManyKeys(client, scaled(counts.keyCount))),
+        await measureRetries(client, scaled(counts.retryCount)),
+      ]
     },
   ),
 )
@@ -117,6 +122,19 @@ async function fill(client: Client, queue: Queue, count: number, keyAt: (index: 
   }
 }
 
+/** Handles `count` jobs, and returns the elapsed ms. */
+async function timeJobs(queue: Queue, count: number, handle?: (job: Job<unknown>) => Promise<void>): Promise<number> {
+  const stop = new AbortController()
+  const startMs = performance.now()
+  let handledCount = 0
+  const handler = async (job: Job<unknown>): Promise<void> => {
+    await handle?.(job)
+    if (++handledCount === count) stop.abort()
+  }
+  await queue.run({ concurrency: 200, signal: stop.signal, handler })
+  return performance.now() - startMs
+}
+
 async function measureManyKeys(client: Client, keyCount: number): Promise<ContenderSample[]> {
   const jobCount = JOBS_PER_KEY * keyCount
   const drain = async (
@@ -126,14 +144,7 @@ async function measureManyKeys(client: Client, keyCount: number): Promise<Conten
   ): Promise<number> => {
     await using queue = createQueue(client, name, options)
     await fill(client, queue, jobCount, (index) => `tenant-${keyAt(index)}`)
-    const stop = new AbortController()
-    const startMs = performance.now()
-    let handledCount = 0
-    const handler = (): void => {
-      if (++handledCount === jobCount) stop.abort()
-    }
-    await queue.run({ concurrency: 200, signal: stop.signal, handler })
-    return performance.now() - startMs
+    return await timeJobs(queue, jobCount)
   }
   const fair = { order: 'fair', perKey: { concurrency: 4 } } as const
   const mixed = (index: number): number => index % keyCount
@@ -147,6 +158,18 @@ async function measureManyKeys(client: Client, keyCount: number): Promise<Conten
       plainMs,
     ),
   ]
+}
+
+async function measureRetries(client: Client, retryCount: number): Promise<ContenderSample> {
+  await using queue = createQueue(client, 'retries')
+  const drain = async (count: number, handle?: (job: Job<unknown>) => Promise<void>): Promise<number> => {
+    await fill(client, queue, count, (index) => `tenant-${index}`)
+    return await timeJobs(queue, count, handle)
+  }
+  const measuredCount = Math.ceil(retryCount / 3)
+  const plainMs = await drain(measuredCount)
+  await drain(retryCount, (job) => job.retry({ delayMs: DAY_MS }))
+  return ratio('beside pending retries / plain queue', await drain(measuredCount), plainMs)
 }
 
 async function measureFlood(client: Client, system: CrashableSystem, floodCount: number): Promise<ContenderSample[]> {

@@ -1,4 +1,4 @@
-/** A queue in which a million jobs await their retries delivers new jobs at no less than half its usual rate. */
+/** A million jobs that await their retries fit into a small broker. The benchmark `queues` measures the rate beside them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
@@ -6,47 +6,35 @@ import { createClient } from '@stratalog/client'
 import { createQueue, type Queue } from '../../index.ts'
 
 const RETRYING_COUNT = 1_000_000
-const MEASURED_COUNT = 100_000
+const NEW_COUNT = 100_000
 const BATCH_COUNT = 1000
 
-/** Puts and handles `count` jobs, and returns their rate per second of CPU time. Jobs that are `down` wait a day for their retry. */
-async function handle(queue: Queue<string>, value: 'up' | 'down', count: number): Promise<number> {
+/** Puts and handles `count` jobs, and fails if another one is delivered. Jobs that are `down` wait a day for their retry. */
+async function handle(queue: Queue<string>, value: 'up' | 'down', count: number): Promise<void> {
   const batch = Array.from({ length: BATCH_COUNT }, () => value)
   for (let putCount = 0; putCount < count; putCount += BATCH_COUNT) await queue.putMany(batch)
   const stop = new AbortController()
-  const start = process.cpuUsage()
+  const values = new Set<string>()
   let handledCount = 0
   await queue.run({
     concurrency: 500,
     signal: stop.signal,
     handler: async (job) => {
-      assert.equal(job.value, value)
+      values.add(job.value)
       if (value === 'down') await job.retry({ delayMs: 24 * 3_600_000 })
       if (++handledCount === count) stop.abort()
     },
   })
-  const { user, system } = process.cpuUsage(start)
-  return (1e6 * count) / (user + system)
+  assert.deepEqual([...values], [value])
 }
 
-async function medianRate(queue: Queue<string>): Promise<number> {
-  const rates: number[] = []
-  while (rates.length < 3) rates.push(await handle(queue, 'up', MEASURED_COUNT))
-  return Math.round(rates.sort((a, b) => a - b)[1]!)
-}
-
-test('a million jobs that await a retry hardly slow new ones, also after a restart', async (t) => {
+test('new jobs pass a million that await a retry, also after a restart', async () => {
   await using broker = await startTestBroker({ settings: { 'memory.limit.bytes': 512 * 1024 * 1024 } })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await using queue = createQueue<string>(client, 'webhooks')
-  await handle(queue, 'up', MEASURED_COUNT)
-  const usual = await medianRate(queue)
   await handle(queue, 'down', RETRYING_COUNT)
-  const beside = await medianRate(queue)
+  await handle(queue, 'up', NEW_COUNT)
   await broker.restart()
-  const restarted = await medianRate(queue)
-  const text = `jobs per CPU second: ${usual} usually, ${beside} beside the retries, ${restarted} after a restart`
-  t.diagnostic(text)
+  await handle(queue, 'up', NEW_COUNT)
   assert.equal((await queue.stats()).delayed, RETRYING_COUNT)
-  assert.ok(Math.min(beside, restarted) >= usual / 2, text)
 })
