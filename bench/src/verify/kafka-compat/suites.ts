@@ -19,7 +19,7 @@ const SUPPORTED_FEATURES: Readonly<Record<string, string>> = {
   'cluster-id-supported': 'True',
   'expect-record-too-large-exception': 'False',
   'create-topics-supported': 'True',
-  'describe-acls-supported': 'False',
+  'describe-acls-supported': 'True',
   'describe-configs-supported': 'True',
   'idempotent-producer-supported': 'True',
 }

@@ -18,7 +18,8 @@ export async function compareTools(report: Report, isChosen: (name: string) => b
     await writeFile(join(directory, name), JSON.stringify(content))
   try {
     await using reference = await startApacheKafka()
-    await using stratalog = await startStratalog(3)
+    // Deny ACLs are refused while authorization is off.
+    await using stratalog = await startStratalog(3, { authorization: 'log' })
     await using kafkaTools = await ToolProcess.start()
     await using stratalogTools = await ToolProcess.start()
     for (const step of TOOL_STEPS) {
