@@ -53,7 +53,11 @@ export async function checkTieredTransactions(report: Report): Promise<void> {
         '-f',
         '%k\n',
       ],
-      'a replay': [process.execPath, CLI, 'replay', TOPIC, '--bootstrap', bootstrap, '--fields', 'key'],
+      'a replay': [
+        ...[process.execPath, CLI, 'replay', TOPIC, '--bootstrap', bootstrap],
+        // Selects nothing of the large values.
+        ...['--fields', 'none', '--allow-absent-fields'],
+      ],
     }
     for (const [name, command] of Object.entries(readers)) {
       await report.check(`${name} reads exactly the committed records of a tiered topic`, async () => {

@@ -29,6 +29,8 @@ const PASSWORD = 'secret'
 export const USERS: Readonly<Record<string, string>> = { [ADMIN]: PASSWORD, [USER]: PASSWORD }
 
 const TIMEOUT_MS = 10_000
+/** The key is a group, any topic id and a partition. */
+const SHARE_COORDINATOR_REQUEST = { keyType: 2, coordinatorKeys: [`${GROUP}:c3RyYXRhbG9nLWthZmthLQ:0`] }
 
 export type AclMessage = CreateAclsRequest['creations'][number]
 
@@ -48,6 +50,12 @@ export class AclBroker implements KafkaTarget, Disposable {
   static async connect(address: string): Promise<AclBroker> {
     const broker = new AclBroker(address, await openAs(ADMIN, address), await openAs(USER, address))
     await broker.#admin.call(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [GROUP] })
+    // Creates Kafka's share state topic, without which it does not respond to DescribeShareGroupOffsets.
+    await withRetries(async () => {
+      const { coordinators } = await broker.#admin.call(FindCoordinator, 6, SHARE_COORDINATOR_REQUEST)
+      if (coordinators[0]?.errorCode === KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE)
+        throw new Error('there is no share coordinator yet')
+    })
     await withRetries(async () => {
       const { errorCode } = await broker.#admin.call(InitProducerId, 4, { transactionalId: null })
       if (errorCode !== KAFKA_ERRORS.NONE) throw new Error(`there are no producer ids yet: error ${errorCode}`)

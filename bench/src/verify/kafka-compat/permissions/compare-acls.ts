@@ -11,6 +11,13 @@ const ACLS_MAX = 8
 const NAMES = ['a', 'ab', 'abc', 'b']
 const HOSTS = ['*', '*', '127.0.0.1', '127.0.0.0/8', '10.0.0.0/8', '::1']
 const { topic, group, cluster } = RESOURCE_TYPES
+const COMMON_OPERATIONS = ['all', 'describe', 'describe-configs', 'alter-configs'] as const
+/** Stratalog refuses a deny ACL for any other operation, because it would have no effect. */
+const DENIABLE_OPERATIONS: Readonly<Record<number, readonly (keyof typeof ACL_OPERATIONS)[]>> = {
+  [topic]: [...COMMON_OPERATIONS, 'read', 'write', 'create', 'delete', 'alter'],
+  [group]: [...COMMON_OPERATIONS, 'read', 'delete'],
+  [cluster]: [...COMMON_OPERATIONS, 'create', 'alter', 'cluster-action', 'idempotent-write'],
+}
 
 /** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users. */
 export async function compareAcls(
@@ -38,6 +45,7 @@ export async function compareAcls(
 function randomAcl(random: () => number): AclMessage {
   const oneOf = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!
   const resourceType = oneOf([topic, topic, group, cluster])
+  const isDeny = random() < 1 / 3
   const named = {
     resourceName: oneOf([...NAMES, '*']),
     resourcePatternType: oneOf([PATTERN_TYPES.literal, PATTERN_TYPES.prefixed]),
@@ -49,8 +57,10 @@ function randomAcl(random: () => number): AclMessage {
       : named),
     principal: oneOf([`User:${USER}`, `User:${USER}`, 'User:*', 'User:bob']),
     host: oneOf(HOSTS),
-    operation: oneOf(Object.values(ACL_OPERATIONS)),
-    permissionType: oneOf([ACL_PERMISSIONS.allow, ACL_PERMISSIONS.allow, ACL_PERMISSIONS.deny]),
+    operation: isDeny
+      ? ACL_OPERATIONS[oneOf(DENIABLE_OPERATIONS[resourceType]!)]
+      : oneOf(Object.values(ACL_OPERATIONS)),
+    permissionType: isDeny ? ACL_PERMISSIONS.deny : ACL_PERMISSIONS.allow,
   }
 }
 
