@@ -110,7 +110,7 @@ function outcomeOfError(error: unknown): Pick<KeyOperation, 'kind' | 'version'> 
   if (!isStratalogError(error)) throw error
   if (error.code === 'VERSION_CONFLICT')
     return { kind: 'conflict', version: toNumber(error.metadata['currentVersion']!) }
-  if (!error.retriable) throw error
+  if (!error.retriable && error.metadata['written'] !== 'unknown') throw error
   return { kind: 'unknown' }
 }
 
