@@ -138,9 +138,11 @@ async function awaitMaintenance({ tables, killer }: Run): Promise<void> {
   }
 }
 
-/** Whether no transaction is open, and the table has reached the end of each partition. */
+/** Whether no transaction is open, and the table has reached the end of each partition, also for readers of its hint. */
 async function isCurrent(client: Client, table: Table): Promise<boolean> {
-  const { offsets } = checkLocation(table, (await loadHead(table.store))!)
+  const head = (await loadHead(table.store))!
+  if (Number(await table.store.get('metadata/version-hint.text')) < head.version) return false
+  const { offsets } = checkLocation(table, head)
   const queries = offsets.map((_, partition) => ({ topic: table.topic, partition, position: 'latest' as const }))
   return (await client.admin.listOffsets(queries)).every(
     ({ error, partition, visibleEnd, lastStableOffset, highWatermark }) =>
