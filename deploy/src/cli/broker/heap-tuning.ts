@@ -17,12 +17,9 @@
  * returned to the kernel.
  */
 
-import { getHeapSpaceStatistics } from 'node:v8'
 import { raiseMallocTrimThreshold } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
-/** Under a memory limit, the young generation stops growing at about this share of it. V8 would give it 128 MiB. */
-const YOUNG_GENERATION_SHARE = 1 / 32
 /** After a full collection the limit is the live heap times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = { min: 25, max: 200 }
 /** The lowest budget scale at which the allocator retains freed memory, about 1 GiB. */
@@ -41,15 +38,4 @@ export function tuneHeapForBroker(budgetScale = 1): void {
     'heap-growing-percent': scaled(HEAP_GROWING_PERCENT),
   })
   if (budgetScale >= RETAINING_SCALE_MIN) raiseMallocTrimThreshold()
-}
-
-/** V8 fixes the young generation's maximum at startup, but reads its growth factor each time. */
-export function limitYoungGeneration(memoryLimitBytes: number): void {
-  let mayGrow = true
-  new PerformanceObserver(() => {
-    const sizeBytes = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0
-    const hasRoom = 1.5 * sizeBytes < YOUNG_GENERATION_SHARE * memoryLimitBytes
-    if (hasRoom !== mayGrow) setV8Flags({ 'semi-space-growth-factor': hasRoom ? 2 : 1 })
-    mayGrow = hasRoom
-  }).observe({ type: 'gc' })
 }

@@ -30,7 +30,7 @@ import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type ConfigOptions, configInputs, oneBrokerInputs } from './config-inputs.ts'
 import { dropPages } from './drop-pages.ts'
-import { limitYoungGeneration, tuneHeapForBroker } from './heap-tuning.ts'
+import { tuneHeapForBroker } from './heap-tuning.ts'
 import { planHost } from './host-plan.ts'
 import { releaseMemoryWhenIdle, returnFreePagesNear } from './idle-memory.ts'
 import type { HostRun } from './run-host.ts'
@@ -122,10 +122,10 @@ async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal:
   const { memoryLimitBytes = null } = config
   tuneHeapForBroker(budgetScaleOf(memoryLimitBytes))
   if (memoryLimitBytes !== null) returnFreePagesNear(memoryLimitBytes)
-  if (memoryLimitBytes !== null && budgetScaleOf(memoryLimitBytes) < 1) limitYoungGeneration(memoryLimitBytes)
+  const lowLimitBytes = budgetScaleOf(memoryLimitBytes) < 1 ? memoryLimitBytes : null
   // A broker starts with V8's JIT compilers off (v8-flags.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
-    applyServingFlags()
+    applyServingFlags(lowLimitBytes)
     setOptimizingCompilerEnabled(true)
   }
   const stopped = new Promise<null>((resolve) => whenAborted(signal, () => resolve(null)))
@@ -138,7 +138,7 @@ async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal:
   const { 'broker.id': brokerId, 'data.dir': dataDir } = config.settings
   printReady({ brokerId, address: formatHostPort({ host, port }), dataDir, pid: process.pid }, options.output)
   sendToParent({ kind: 'ready', brokerId, host, port })
-  applyServingFlags()
+  applyServingFlags(lowLimitBytes)
   releaseMemoryWhenIdle((pauseMsMax) => {
     broker.releaseCaches()
     broker.announcePause(pauseMsMax)

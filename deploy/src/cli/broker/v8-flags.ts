@@ -13,6 +13,7 @@
  * the next tier's threshold of 3,000 calls. A broker with large batches makes few calls, and would run in the
  * interpreter for minutes. Both thresholds are therefore 400 during startup.
  */
+import { getHeapSpaceStatistics } from 'node:v8'
 import { setV8Flags, type V8Flags } from '@stratalog/proto/v8-flags'
 
 /** The flags during startup. A growth factor of 1 keeps the young generation from growing; V8's default is 2. */
@@ -29,6 +30,8 @@ const SERVING_FLAGS: V8Flags = {
   maglev: true,
   'invocation-count-for-turbofan': 3000,
 }
+/** Under a memory limit, the young generation stops growing at about this share of it. V8 would give it 128 MiB. */
+const YOUNG_GENERATION_SHARE = 1 / 32
 
 /** Call this before the broker's modules are loaded. */
 export function applyStartupFlags(): void {
@@ -37,9 +40,25 @@ export function applyStartupFlags(): void {
   setV8Flags(STARTING_FLAGS)
 }
 
-/** Call this when the broker is ready, or before it recovers data. */
-export function applyServingFlags(): void {
+/**
+ * Call this when the broker is ready, or before it recovers data.
+ * @param lowLimitBytes the broker's memory limit, if it is too low for V8's default young generation.
+ */
+export function applyServingFlags(lowLimitBytes: number | null = null): void {
   setV8Flags(SERVING_FLAGS)
+  if (lowLimitBytes === null) return
+  // V8 fixes the young generation's maximum at startup, but reads its growth factor each time.
+  let mayGrow = true
+  const limitGrowth = (): void => {
+    const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')!
+    // The capacity of both semi-spaces. `space_size` counts only committed pages, which can be half of that.
+    const sizeBytes = 2 * (space.space_used_size + space.space_available_size)
+    const hasRoom = 1.5 * sizeBytes < YOUNG_GENERATION_SHARE * lowLimitBytes
+    if (hasRoom !== mayGrow) setV8Flags({ 'semi-space-growth-factor': hasRoom ? 2 : 1 })
+    mayGrow = hasRoom
+  }
+  limitGrowth()
+  new PerformanceObserver(limitGrowth).observe({ type: 'gc' })
 }
 
 /** Enables or disables V8's optimizing compiler. Code that is already optimized stays in use. */
