@@ -8,7 +8,7 @@ import { openStore } from '@stratalog/bucket'
 import { S3_TEST_ENV } from '@stratalog/bucket/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { checkLocation, loadHead, parseTableLocation, type TableStorage } from '@stratalog/iceberg'
-import { isStratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError } from '@stratalog/proto'
 import { type Random, seededIntegers } from '../../fuzz/random.ts'
 import { startStratalog } from '../../kafka-compat/servers.ts'
 import { historyProblems, outcomeProblems, readTopic, rowProblems } from './check-table.ts'
@@ -141,7 +141,8 @@ async function awaitMaintenance({ tables, killer }: Run): Promise<void> {
 /** Whether no transaction is open, and the table has reached the end of each partition, also for readers of its hint. */
 async function isCurrent(client: Client, table: Table): Promise<boolean> {
   const head = (await loadHead(table.store))!
-  if (Number(await table.store.get('metadata/version-hint.text')) < head.version) return false
+  const hint = await table.store.get('metadata/version-hint.text').then(Number, fallbackOn('OBJECT_NOT_FOUND', 0))
+  if (hint < head.version) return false
   const { offsets } = checkLocation(table, head)
   const queries = offsets.map((_, partition) => ({ topic: table.topic, partition, position: 'latest' as const }))
   return (await client.admin.listOffsets(queries)).every(
