@@ -33,6 +33,8 @@ const SERVING_FLAGS: V8Flags = {
 /** Under a memory limit, the young generation stops growing at about this share of it. V8 would give it 128 MiB. */
 const YOUNG_GENERATION_SHARE = 1 / 32
 
+let growthLimiter: PerformanceObserver | undefined
+
 /** Call this before the broker's modules are loaded. */
 export function applyStartupFlags(): void {
   // The native CRC-32C package includes mimalloc, which would allocate a 2 MB huge page for very little data.
@@ -58,7 +60,9 @@ export function applyServingFlags(lowLimitBytes: number | null = null): void {
     mayGrow = hasRoom
   }
   limitGrowth()
-  new PerformanceObserver(limitGrowth).observe({ type: 'gc' })
+  growthLimiter?.disconnect()
+  growthLimiter = new PerformanceObserver(limitGrowth)
+  growthLimiter.observe({ type: 'gc' })
 }
 
 /** Enables or disables V8's optimizing compiler. Code that is already optimized stays in use. */
