@@ -56,6 +56,8 @@ export async function appliedPositionRemovals(store: KeyValueStore): Promise<Sto
 const DELETE_BATCH_COUNT_MAX = 10_000
 /** A query for due jobs stops adding jobs once their total size has reached this limit. */
 const DUE_BYTES_MAX = 8 * 1024 * 1024
+/** A scan reads up to `count` jobs at once, but only one after it has met jobs of `bytes` in one read. */
+const READ_AHEAD = { count: 32, bytes: 1024 * 1024 }
 
 /** A committed record, in both decoded and encoded form. */
 export interface AppliedRecord {
@@ -210,6 +212,28 @@ export class GroupRecordStore {
     }
   }
 
+  /**
+   * Like {@link delayedEntries}, with the job of each entry; null if it is not wanted or was removed meanwhile. Jobs are
+   * read ahead, because each read takes a turn of the event loop, which is long on a busy broker.
+   */
+  async *scanDelayedJobs(
+    groupId: string,
+    afterId: string,
+    isWanted: (entry: DelayedJobEntry) => boolean,
+  ): AsyncGenerator<readonly [DelayedJobEntry, DueJob | null]> {
+    const entries: DelayedJobEntry[] = []
+    let countMax = 1
+    const read = async () => {
+      const wanted = entries.filter(isWanted)
+      const { jobs, bytes } = await this.#jobsOf(wanted)
+      countMax = bytes >= READ_AHEAD.bytes ? 1 : Math.min(READ_AHEAD.count, countMax + wanted.length)
+      return entries.splice(0).map((entry) => [entry, jobs[wanted.indexOf(entry)] ?? null] as const)
+    }
+    for await (const entry of this.delayedEntries(groupId, afterId))
+      if (entries.push(entry) >= countMax) yield* await read()
+    yield* await read()
+  }
+
   /** Returns one delayed job; null if it was enqueued or cancelled. Errors: StoreError, GroupRecordError. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
     for (let previousEntry: Buffer | null = null; ;) {
@@ -224,10 +248,17 @@ export class GroupRecordStore {
 
   /** Like {@link delayedJob}, for many ids of which most are not stored. */
   async delayedJobs(groupId: string, jobIds: readonly string[]): Promise<DueJob[]> {
-    const entries = await this.#store.getMany(jobIds.map((jobId) => dueTimeKey(this.#prefix, { groupId, jobId })))
-    const storedIds = jobIds.filter((_, index) => entries[index] !== null)
-    const jobs = await Promise.all(storedIds.map((jobId) => this.delayedJob({ groupId, jobId })))
-    return jobs.filter((job) => job !== null)
+    const rows = await this.#store.getMany(jobIds.map((jobId) => dueTimeKey(this.#prefix, { groupId, jobId })))
+    const entries = rows.flatMap((row, index) => (row ? decodeIndexEntry({ groupId, jobId: jobIds[index]! }, row) : []))
+    return (await this.#jobsOf(entries)).jobs.filter((job) => job !== null)
+  }
+
+  async #jobsOf(entries: readonly DelayedJobEntry[]): Promise<{ jobs: (DueJob | null)[]; bytes: number }> {
+    const keys = entries.map((entry) => delayedKey(this.#prefix, entry))
+    const rows = keys.length === 0 ? [] : await this.#store.getMany(keys)
+    // A job without a row was rescheduled or removed after its entry was read.
+    const jobs = await Promise.all(rows.map((row, at) => (row ? decodeDueJob(row) : this.delayedJob(entries[at]!))))
+    return { jobs, bytes: rows.reduce((sum, row) => sum + (row?.length ?? 0), 0) }
   }
 
   /** Rewrites the store's files, so that they contain no removed job of this partition. Errors: StoreError. */

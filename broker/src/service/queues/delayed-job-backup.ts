@@ -42,7 +42,7 @@ export interface ImportPlan {
   readonly progress: ImportProgress
 }
 
-type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'delayedEntries'>
+type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'delayedJobs' | 'scanDelayedJobs'>
 
 export const PAGE_JOBS_MAX = 1000
 /** A page ends once it reaches this size. */
@@ -53,8 +53,7 @@ const MARKER_RETENTION_MS = 7 * 24 * 3_600_000
 export async function readPage(store: JobStore, groupId: string, afterId: string): Promise<DelayedJobPage> {
   const jobs: StoredJob[] = []
   let bytes = 0
-  for await (const { jobId } of store.delayedEntries(groupId, afterId)) {
-    const job = isMarkerId(jobId) ? null : await store.delayedJob({ groupId, jobId })
+  for await (const [{ jobId }, job] of store.scanDelayedJobs(groupId, afterId, (entry) => !isMarkerId(entry.jobId))) {
     if (job === null) continue
     const { groupId: _, ...stored } = job
     jobs.push(stored)
@@ -93,14 +92,13 @@ export async function planImport(
     dueMs: marker?.dueMs ?? nowMs + MARKER_RETENTION_MS,
     value: { ...ID_PLACEHOLDER, value: Buffer.from(String(count)) },
   })
-  const remainingJobs = [
-    ...new Map(jobs.slice(previouslyImportedCount - firstIndex).map((job) => [job.jobId, job])).values(),
-  ]
+  const remaining = new Map(jobs.slice(previouslyImportedCount - firstIndex).map((job) => [job.jobId, job]))
+  const stored = new Map((await store.delayedJobs(groupId, [...remaining.keys()])).map((job) => [job.jobId, job]))
   const removed: DueJob[] = []
   const added: DueJob[] = marker === null ? [markerWithCount(0)] : []
-  for (const job of remainingJobs) {
+  for (const job of remaining.values()) {
     if (isMarkerId(job.jobId)) throw invalidField('id', `the id ${JSON.stringify(job.jobId)} is reserved`)
-    const existing = await store.delayedJob({ groupId, jobId: job.jobId })
+    const existing = stored.get(job.jobId) ?? null
     // Keep the existing entry, unless it is only the deduplication id of an enqueued job and the imported job is still
     // waiting. Such an id may be left from an earlier topic with this name, and must not suppress the job.
     if (existing !== null && !replacesWaiting && (!existing.value.isPut || job.value.isPut)) continue

@@ -1,5 +1,6 @@
 /** Read-only lookups and listings of a queue's delayed jobs and schedules, in the form in which clients see them. */
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
+import type { DelayedJobEntry } from '../../coordinator/group-host/group-rows.ts'
 import { type JobRecord, storedBytes } from './delayed-job-check.ts'
 import { immediateId, publicId } from './delayed-job-ids.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
@@ -55,18 +56,18 @@ export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery
   let afterId = query.afterId
   let bytes = 0
   let cost = 0
-  for await (const entry of table.active.store.delayedEntries(table.queue, afterId)) {
+  // `isPut` means "already enqueued". Such an entry is internal, or only keeps a job's id for deduplication.
+  const mayMatch = (entry: DelayedJobEntry): boolean =>
+    publicId(entry.jobId) !== null && !entry.isPut && entry.isSchedule !== !schedules
+  for await (const [entry, job] of table.active.store.scanDelayedJobs(table.queue, afterId, mayMatch)) {
     const jobId = publicId(entry.jobId)
-    // `isPut` means "already enqueued". Such an entry is internal, or only keeps a job's id for deduplication.
-    const mayMatch = jobId !== null && !entry.isPut && entry.isSchedule !== !schedules
-    const job = mayMatch ? await table.find(entry.jobId) : null
     if (jobId !== null && job !== null && !job.value.isPut && isSchedule(job.value) === schedules) {
       if (jobs.length >= count || bytes >= bytesMax) return { jobs, afterId }
       jobs.push(statusOf(jobId, job))
       bytes += storedBytes(job.value)
     }
     afterId = entry.jobId
-    cost += mayMatch ? READ_COST : 1
+    cost += mayMatch(entry) ? READ_COST : 1
     if (cost >= COST_MAX) return { jobs, afterId }
   }
   return { jobs, afterId: '' }
