@@ -13,10 +13,11 @@ let sql: SqlBroker
 before(async () => {
   sql = await SqlBroker.start()
   const random = testRandom('timestamps')
-  // Timestamps are whole hours, which rise with the offsets but are often out of order.
+  // Timestamps are whole hours, which rise with the offsets but are often out of order. Record 59 is the last one in
+  // the table, and gives it a fourth day with any seed.
   const records = numbered(0, 90, (n) => ({
     partition: n % 3,
-    timestamp: START_MS + (n + random.integer(0, 30)) * HOUR_MS,
+    timestamp: START_MS + (n + random.integer(n === 59 ? 30 : 0, 30)) * HOUR_MS,
   }))
   await sql.createTopic('log', [{ value: { n: -1 }, partition: 2, timestamp: START_MS }], KEEP)
   await sql.createTopic('mixed', [{ value: { n: -1 }, partition: 2, timestamp: START_MS }], {
