@@ -54,6 +54,7 @@ import { createPartitionContext } from './startup/partition-context.ts'
 import { PartitionLeaders } from './startup/partition-leaders.ts'
 import { ReplicaSupervisor } from './startup/replica-supervisor.ts'
 import { diskPressureOf, missingBucketProblems } from './startup/tiered-storage.ts'
+import { DiskWatch } from './storage/disk-watch.ts'
 import {
   createRecoveringStore,
   isCausedByStore,
@@ -65,7 +66,11 @@ import type { Tiering } from './tiering/tiering.ts'
 /** Timeout for a broker's report on the partitions that it leads. It is long, because a report can be megabytes. */
 const SURVEY_TIMEOUT_MS = 15_000
 
-type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore; readonly hostClock: Clock }
+type CoreOptions = BrokerCoreOptions & {
+  readonly store: RecoveringStore
+  readonly diskWatch: DiskWatch
+  readonly hostClock: Clock
+}
 
 export class BrokerCore {
   readonly registry: ReplicaRegistry
@@ -152,10 +157,11 @@ export class BrokerCore {
       // Store errors are not fatal once the core is stopping, because failed store operations are no longer retried.
       if (!store.hasStoppedRetrying || !isCausedByStore(error)) options.onFatal(error)
     }
-    const store = createRecoveringStore(options.store, options.clock, options.logger, onFatal)
+    const diskWatch = new DiskWatch()
+    const store = createRecoveringStore(options.store, options.clock, options.logger, onFatal, diskWatch)
     try {
       const core = new BrokerCore(
-        { ...options, store, onFatal },
+        { ...options, store, diskWatch, onFatal },
         await RaftGroupStateStore.open(store, store),
         teardown,
       )
@@ -274,8 +280,10 @@ export class BrokerCore {
     const { hasExpiredCertificate } = this.#options
     if (hasExpiredCertificate)
       this.#teardown.add('certificate checks', this.#expiredCertificates.start(hasExpiredCertificate))
+    this.#teardown.add('disk checks', this.#resources.diskHealth.start())
     this.#leaders.startBalancing({
       acceptsRecords: (id) => this.#resources.diskSpace.acceptsRecords(id),
+      hasDiskFault: (id) => this.#resources.diskHealth.hasFault(id),
       hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
     })
     this.#teardown.add('log start checks', this.#replicas.shortReplicas.start(this.#options.onFatal))
@@ -308,6 +316,8 @@ export class BrokerCore {
       addresses: () => this.#peers.directory.addresses(),
       isUpWithRun: (id, run) => this.#peers.router.isUpWithRun(id, run),
       hasDiskSpace: (id) => this.#resources.diskSpace.acceptsRecords(id),
+      hasDiskFault: (id) => this.#resources.diskHealth.hasFault(id),
+      diskBlockage: () => this.#resources.diskHealth.blockage,
       hasLeader: (...partition) => survey.hasLeader(...partition),
       refreshLeaderReports: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
@@ -407,6 +417,7 @@ export class BrokerCore {
       groups: this.environment.groups,
       peers: network,
       leaders: this.#leaders.table,
+      disks: this.#resources.diskHealth,
       hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
       featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
       replicaProblems: () => this.#replicas.problems.all(),

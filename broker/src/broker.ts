@@ -200,7 +200,7 @@ export class Broker {
       readMetrics: (format) => this.#metrics.readOwn(format),
       notReadyReason: async () =>
         this.#stopping === null
-          ? (this.#core.clients.login.staleGate.stalenessError?.message ?? null)
+          ? (this.#core.clients.login.staleGate.stalenessError?.message ?? this.#core.clients.cluster.diskFaultText)
           : 'it is stopping',
     }
   }

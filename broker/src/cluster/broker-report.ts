@@ -35,9 +35,9 @@ export type ProcessInfo = Pick<
  * A broker's problems that do not concern a partition. `room` is the state of its free disk space, `rebuild` is the
  * reason why all its replicas are being rebuilt, and `others` describes any other problems.
  */
-export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild'> {
+export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild' | 'diskFault'> {
   readonly others: readonly ReportedProblem[]
-  /** Disk space problems, one sentence each. */
+  /** A lack of disk space and a disk fault, one sentence each. */
   readonly disk: readonly string[]
 }
 
@@ -48,7 +48,7 @@ export function buildBrokerReport(
   hostProblems: HostProblems,
   unreachableBrokers: BrokerHealth['lost'],
 ): BrokerReport {
-  const { disk, room, rebuild } = hostProblems
+  const { disk, room, rebuild, diskFault } = hostProblems
   const others = hostProblems.others.map(({ text }) => text)
   const problems: string[] = []
   let problemCount = 0
@@ -82,6 +82,7 @@ export function buildBrokerReport(
     rebuild,
     others,
     otherKinds: hostProblems.others.map(({ kind }) => kind),
+    ...(diskFault && { diskFault }),
   }
   return { ...processInfo, leaderCount, replicaCount, logBytes, problems, health }
 }

@@ -36,7 +36,8 @@ export interface BalanceLimits {
 
 export const DEFAULT_BALANCE_LIMITS: BalanceLimits = { movesMax: 4, lostBrokerMs: 3_600_000 }
 
-export interface ClusterReconcilerOptions extends Pick<DecisionContext, 'standbyReplicaCount' | 'hasDiskSpace'> {
+export interface ClusterReconcilerOptions
+  extends Pick<DecisionContext, 'standbyReplicaCount' | 'hasDiskSpace' | 'hasDiskFault'> {
   readonly controller: Pick<ControllerClient, 'isLeader' | 'leaderEpoch' | 'reconcile'>
   /** Whether a broker, including this one, is up. */
   readonly isUp: (brokerId: number) => boolean
@@ -178,9 +179,17 @@ export class ClusterReconciler {
   }
 
   #statesOf(brokers: Iterable<BrokerImage>): string[] {
-    const { isUp, hasDiskSpace } = this.#options
+    const { isUp, hasDiskSpace, hasDiskFault } = this.#options
     return Array.from(brokers, ({ brokerId, run, hostName, isDrained, isDecommissioning }) =>
-      [run, hostName, isDrained, isDecommissioning, isUp(brokerId), hasDiskSpace?.(brokerId)].join(),
+      [
+        run,
+        hostName,
+        isDrained,
+        isDecommissioning,
+        isUp(brokerId),
+        hasDiskSpace?.(brokerId),
+        hasDiskFault?.(brokerId),
+      ].join(),
     )
   }
 

@@ -3,6 +3,7 @@ import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { StandbyLag } from '../replication/standby-members.ts'
 import type { DiskSpaceLevel } from '../storage/disk-space.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
+import type { DiskFault } from './disk-assessment.ts'
 
 /** Identifies a partition by topic id instead of name. */
 export interface TopicIdPartition {
@@ -87,6 +88,14 @@ export interface BrokerHealth {
   readonly others: readonly string[]
   /** The ReportedProblemKind of each of `others`. */
   readonly otherKinds: readonly string[]
+  readonly diskFault?: ReportedDiskFault | undefined
+}
+
+export interface ReportedDiskFault extends DiskFault {
+  /** The data directory, which identifies the disk. */
+  readonly directory: string
+  /** When the fault began, in ms since 1970. */
+  readonly sinceMs: number
 }
 
 export const NO_PROBLEMS: BrokerHealth = {

@@ -38,8 +38,10 @@ import type {
   PartitionLeaders,
   PartitionStatus,
   QuorumStatus,
+  ReportedDiskFault,
 } from './cluster-types.ts'
 import { waitForCluster } from './cluster-wait.ts'
+import type { DiskHealth } from './disk-health.ts'
 import { InSyncReplicas } from './in-sync-replicas.ts'
 import { LeaderRequests, nullOnError } from './leader-requests.ts'
 import type { LeaderTable } from './leader-table.ts'
@@ -53,6 +55,7 @@ export interface ClusterViewOptions {
   readonly groups: RaftGroupTable
   readonly peers: Pick<Peers, 'isUp'>
   readonly leaders: LeaderTable
+  readonly disks: Pick<DiskHealth, 'fault' | 'hasFault'>
   readonly hasExpiredCertificate: (brokerId: number) => boolean
   /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
@@ -146,7 +149,7 @@ export class ClusterView implements PartitionLeaders {
         topicId,
         partitionImage,
         (id) => this.#isUp(id),
-        (id) => !this.#options.hasExpiredCertificate(id),
+        (id) => !this.#options.hasExpiredCertificate(id) && !this.hasDiskFault(id),
       ),
       leaderEpoch: leader.leaderEpoch,
     }
@@ -204,6 +207,16 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.process().disk ?? null
   }
 
+  /** The fault of this broker's disk, or null. */
+  get diskFault(): ReportedDiskFault | null {
+    return this.#options.disks.fault
+  }
+
+  /** Whether a broker, which may be this one, has reported a disk fault. */
+  hasDiskFault(brokerId: number): boolean {
+    return this.#options.disks.hasFault(brokerId)
+  }
+
   /** The notices of this broker alone. */
   get ownNotices(): readonly string[] {
     return this.#options.process().notices ?? []
@@ -219,7 +232,7 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.replicaProblems()
   }
 
-  /** The problems of this broker that concern neither its replicas nor its disk space. */
+  /** The problems of this broker that concern neither its replicas nor its disk. */
   reportedProblems(): HostProblems['others'] {
     return this.#options.hostProblems().others
   }
@@ -380,7 +393,7 @@ export class ClusterView implements PartitionLeaders {
  * Returns the broker of the preferred replica. If that broker is down, a hash of the partition selects a live replica,
  * which spreads the failed broker's partitions over the others. All brokers that agree on which brokers are up choose
  * the same replica. Returns null if too few replicas are up to elect a leader.
- * @param isReachable whether clients can connect to a live broker. Others are chosen only if none is reachable.
+ * @param isReachable whether a live broker can serve clients. Others are chosen only if none can.
  */
 export function contactReplicaOf(
   topicId: string,

@@ -31,7 +31,11 @@ class Brokers {
       const context = { brokerId, clock: this.#clock, image: () => this.#image(), requests, logger }
       const certificates = new ExpiredCertificates(context)
       certificates.start(() => this.expired.has(brokerId))
-      const conditions = { acceptsRecords: () => true, hasExpiredCertificate: (id: number) => certificates.has(id) }
+      const conditions = {
+        acceptsRecords: () => true,
+        hasDiskFault: () => false,
+        hasExpiredCertificate: (id: number) => certificates.has(id),
+      }
       new LeaderBalancer(context, conditions, () => (this.leaders.at(-1) === brokerId ? [this.#partition()] : []))
     }
   }

@@ -1,16 +1,21 @@
 /**
  * Monitors the host resources that a broker can run out of: disk space, file handles and memory. During a shortage
- * it retries file operations, frees disk space and cached files, and reports a health problem.
+ * it retries file operations, frees disk space and cached files, and reports a health problem. It also watches the disk
+ * for faults.
  */
+import { type DiskWatch, watchedFileSystem } from '../storage/disk-watch.ts'
 import type { Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
 import type { HostProblems } from './broker-report.ts'
 import { ClusterDiskSpace, type ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
 import type { BrokerReport, DiskSpaceForecast } from './cluster-types.ts'
 import { DiskForecast, SAMPLE_INTERVAL_MS } from './disk-forecast.ts'
+import { DiskHealth, describeDiskFault } from './disk-health.ts'
 import { SpaceReclaimer, type SpaceReclaimerOptions } from './space-reclaimer.ts'
 
 export interface HostResourcesOptions extends ClusterDiskSpaceOptions {
+  /** It already tracks the writes of the key-value store. */
+  readonly diskWatch: DiskWatch
   /** Closes files that are kept open only as a cache. */
   readonly closeIdleFiles: () => void
 }
@@ -25,6 +30,7 @@ export class HostResources {
   readonly files: RetryingFileSystem
   /** Tracks the free disk space of this broker and of the others. */
   readonly diskSpace: ClusterDiskSpace
+  readonly diskHealth: DiskHealth
   readonly #options: HostResourcesOptions
   readonly #forecast = new DiskForecast()
   readonly #stopSampling: () => void
@@ -32,7 +38,8 @@ export class HostResources {
   #shortageMessage: string | null = null
 
   constructor(options: HostResourcesOptions) {
-    const { fileSystem, clock, closeIdleFiles, logger } = options
+    const { clock, closeIdleFiles, logger } = options
+    const fileSystem = watchedFileSystem(options.fileSystem, options.diskWatch)
     this.#options = options
     this.files = new RetryingFileSystem({
       fileSystem,
@@ -45,6 +52,7 @@ export class HostResources {
       },
     })
     this.diskSpace = new ClusterDiskSpace(options)
+    this.diskHealth = new DiskHealth({ ...options, fileSystem, diskSpace: this.diskSpace })
     this.#stopSampling = clock.every(SAMPLE_INTERVAL_MS, () => {
       const { space } = this.diskSpace
       if (space !== null) this.#forecast.add(clock.monotonicMs(), space.freeBytes)
@@ -66,9 +74,11 @@ export class HostResources {
     return this.diskSpace.space === null ? {} : { disk: this.diskSpace.space }
   }
 
-  /** The current disk space problems (`disk`), and the forecast of free disk space (`room`). */
-  get diskProblems(): Pick<HostProblems, 'disk' | 'room'> {
-    return { disk: this.diskSpace.problems(), room: this.#diskForecast() }
+  /** The current problems of the disk, and the forecast of its free space (`room`). */
+  get diskProblems(): Pick<HostProblems, 'disk' | 'room' | 'diskFault'> {
+    const { fault } = this.diskHealth
+    const disk = [...this.diskSpace.problems(), ...(fault === null ? [] : [describeDiskFault(fault)])]
+    return { disk, room: this.#diskForecast(), diskFault: fault ?? undefined }
   }
 
   #diskForecast(): DiskSpaceForecast | null {

@@ -27,7 +27,7 @@ async function successorOf(target: readonly number[], laggingIds: readonly numbe
   )
   let successor: number | null = null
   const clock = new ManualClock()
-  const conditions = { acceptsRecords: () => true, hasExpiredCertificate: () => false }
+  const conditions = { acceptsRecords: () => true, hasDiskFault: () => false, hasExpiredCertificate: () => false }
   const transferLeadership = (nodeId: number) => {
     successor = nodeId
     return { kind: 'started' } as const

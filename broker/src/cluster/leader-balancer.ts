@@ -1,16 +1,16 @@
 /**
  * Transfers leadership of the partitions that this broker leads: to the preferred leader, or to any other replica if
- * this broker is drained, its disk is full or its certificate has expired.
+ * this broker is drained, its disk is full or has a fault, or its certificate has expired.
  *
  * The target must be a live, caught-up voter, so a transfer takes only a message or two. The number of transfers per
- * check is limited, because clients have to look up each new leader.
+ * check is limited, because clients have to look up each new leader. After a disk fault they cannot wait.
  */
 import type { TransferResult } from 'raft-ts'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode, nodeOfReplica } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { isEligibleLeader } from './eligible-leaders.ts'
+import { eligibleLeaders } from './eligible-leaders.ts'
 import { partitionImageOf } from './replica-reconciler.ts'
 
 export interface BalancedPartition {
@@ -24,7 +24,7 @@ export interface BalancedPartition {
 
 /** Interval between checks for partitions whose preferred leader is another broker. */
 const BALANCE_INTERVAL_MS = 5000
-/** Check interval while this broker is drained or its certificate has expired. */
+/** Check interval while this broker is drained, has a disk fault or its certificate has expired. */
 const DRAIN_INTERVAL_MS = 200
 /** Check interval while this broker's disk is full. */
 const FULL_DISK_INTERVAL_MS = 1000
@@ -37,6 +37,7 @@ type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image'>
 export interface BrokerConditions {
   /** Whether a broker has enough disk space to accept writes. */
   readonly acceptsRecords: (brokerId: number) => boolean
+  readonly hasDiskFault: (brokerId: number) => boolean
   readonly hasExpiredCertificate: (brokerId: number) => boolean
 }
 
@@ -59,9 +60,10 @@ export class LeaderBalancer {
     this.#sinceBalanceMs += DRAIN_INTERVAL_MS
     const { image, brokerId } = this.#context
     const isDiskCheckDue = this.#sinceBalanceMs % FULL_DISK_INTERVAL_MS === 0
-    const { acceptsRecords, hasExpiredCertificate } = this.#conditions
+    const { acceptsRecords, hasDiskFault, hasExpiredCertificate } = this.#conditions
     const hasValidCertificate = (node: number): boolean => !hasExpiredCertificate(brokerOfNode(node))
-    if (isDrainedOrDecommissioning(image(), brokerId) || (isDiskCheckDue && !acceptsRecords(brokerId))) {
+    const isFull = isDiskCheckDue && !acceptsRecords(brokerId)
+    if (isDrainedOrDecommissioning(image(), brokerId) || hasDiskFault(brokerId) || isFull) {
       // A leader with an expired certificate still serves open connections, so it is the last resort.
       this.#transfer((candidates) => candidates.find(hasValidCertificate) ?? candidates[0] ?? null)
     } else if (hasExpiredCertificate(brokerId)) {
@@ -82,8 +84,11 @@ export class LeaderBalancer {
   #transfer(choose: (candidates: readonly number[], preferred: number) => number | null): void {
     const { image, brokerId } = this.#context
     const currentImage = image()
-    const { acceptsRecords, hasExpiredCertificate } = this.#conditions
-    const mayLead = (id: number): boolean => !isDrainedOrDecommissioning(currentImage, id) && acceptsRecords(id)
+    const { acceptsRecords, hasDiskFault, hasExpiredCertificate } = this.#conditions
+    const isUrgent = hasDiskFault(brokerId)
+    // A drained broker that can store its writes is better than one that cannot.
+    const mayLead = (id: number): boolean =>
+      (isUrgent || !isDrainedOrDecommissioning(currentImage, id)) && acceptsRecords(id) && !hasDiskFault(id)
     if (![...currentImage.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
     let startedCount = 0
     for (const partition of this.#ledPartitions()) {
@@ -94,9 +99,10 @@ export class LeaderBalancer {
       const candidates = successorsOf(partitionImage, partition.replicaStates()).filter(
         (node) => brokerOfNode(node) !== brokerId && mayLead(brokerOfNode(node)),
       )
-      const target = choose(candidates, preferred)
+      const undrained = candidates.filter((node) => !isDrainedOrDecommissioning(currentImage, brokerOfNode(node)))
+      const target = choose(undrained.length > 0 ? undrained : candidates, preferred)
       if (target === null || partition.transferLeadership(target).kind !== 'started') continue
-      if (++startedCount >= TRANSFERS_MAX) return
+      if (++startedCount >= TRANSFERS_MAX && !isUrgent) return
     }
   }
 }
@@ -106,7 +112,7 @@ export class LeaderBalancer {
  * waits for a new replica: afterwards they would hand leadership back, and the move would never end.
  */
 function successorsOf({ replicas, target }: PartitionImage, states: readonly ReplicaState[]): number[] {
-  const eligible = states.filter(isEligibleLeader).map(({ nodeId }) => nodeId)
+  const eligible = eligibleLeaders(states).map(({ nodeId }) => nodeId)
   const wanted = (target ?? replicas).map(nodeOfReplica)
   const staying = wanted.filter((node) => eligible.includes(node))
   const isCopying = states.some(({ nodeId, role, isCaughtUp, isStandby }) => {

@@ -10,7 +10,7 @@ import { brokerOfNode } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { DeleteRecordsRequest, PartitionLeaders, TopicIdPartition } from './cluster-types.ts'
 import { waitForCluster } from './cluster-wait.ts'
-import { isEligibleLeader } from './eligible-leaders.ts'
+import { eligibleLeaders } from './eligible-leaders.ts'
 import { DELETE_RECORDS, LOG_POSITIONS, REPLICATED_END, TRANSFER_LEADER } from './peer-requests.ts'
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'registry' | 'requests'>
@@ -89,10 +89,10 @@ export class LeaderRequests {
       throw this.#error('NOT_LEADER_OR_FOLLOWER', partition, 'this broker does not lead the partition')
     }
     if (toBrokerId === brokerId) return brokerId
-    const others = replica.replicaStates().filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
+    const replicaStates = replica.replicaStates()
     const findOnBroker = (id: number | null | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
       states.find(({ nodeId }) => brokerOfNode(nodeId) === id)
-    const eligible = others.filter(isEligibleLeader)
+    const eligible = eligibleLeaders(replicaStates).filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
     const preferredBrokerId = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]
       ?.brokerId
     const chosen =
@@ -103,10 +103,10 @@ export class LeaderRequests {
       throw this.#error(
         'ELIGIBLE_LEADERS_NOT_AVAILABLE',
         partition,
-        'no other replica is alive and caught up with the leader',
+        'no other replica is alive, caught up with the leader and on a working disk',
       )
     if (chosen === undefined) {
-      const reason = ineligibilityReason(findOnBroker(toBrokerId, others))
+      const reason = ineligibilityReason(findOnBroker(toBrokerId, replicaStates))
       throw this.#error('INELIGIBLE_REPLICA', partition, `broker ${toBrokerId} cannot lead: ${reason}`)
     }
     if (replica.transferLeadership(chosen.nodeId).kind !== 'started') {
@@ -143,5 +143,7 @@ export async function nullOnError<Response>(response: Promise<Response>): Promis
 function ineligibilityReason(state: ReplicaState | undefined): string {
   if (state === undefined) return 'it holds no replica'
   if (state.role !== 'voter') return 'its replica is still catching up'
-  return state.isLive ? 'its replica is behind' : 'it does not respond'
+  if (!state.isLive) return 'it does not respond'
+  if (state.hasDiskFault === true) return 'its disk is slow or failing'
+  return state.isCaughtUp ? 'too few replicas with working disks could elect it' : 'its replica is behind'
 }

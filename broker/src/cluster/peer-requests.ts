@@ -26,6 +26,7 @@ import type {
   TopicIdPartition,
 } from './cluster-types.ts'
 import { PARTITION_PROBLEM_KINDS } from './cluster-types.ts'
+import { DISK_FAULT_KINDS, type DiskReading } from './disk-assessment.ts'
 
 export interface PeerRegistrationResponse extends RegistrationResponse {
   /**
@@ -190,6 +191,14 @@ const brokerHealth: v.Type<BrokerHealth> = v.object({
   rebuild: text.nullable(),
   others: list(text),
   otherKinds: list(text),
+  diskFault: v
+    .object({
+      kind: v.union(...DISK_FAULT_KINDS.map((kind) => v.literal(kind))),
+      detail: text,
+      directory: text,
+      sinceMs: number,
+    })
+    .optional(),
 })
 
 /** Requests a broker's status report. */
@@ -289,6 +298,14 @@ export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel
   timeoutMs: 2000,
   request: jsonBody(v.object({ level: diskSpaceLevel })),
   response: jsonBody(nothing),
+}
+
+/** Tells whether the sender's disk has a fault, and has the receiver probe its own; see disk-assessment.ts. */
+export const DISK_CHECK: PeerRequestType<{ readonly hasFault: boolean }, DiskReading> = {
+  kind: 'disk-check',
+  timeoutMs: 2000,
+  request: jsonBody(v.object({ hasFault: flag })),
+  response: jsonBody(v.object({ latencyMs: number.nullable(), hasErrors: flag })),
 }
 
 /** Reports that the sender has an expired TLS certificate. */

@@ -58,6 +58,7 @@ export interface QuorumMemberOptions
       | 'refreshLeaderReports'
       | 'featureLevelMaxOf'
       | 'hasDiskSpace'
+      | 'diskBlockage'
       | 'ignoresCase'
       | 'standbyReplicaCount'
     >,
@@ -76,6 +77,7 @@ export interface QuorumMemberOptions
   readonly extraWrites: NonNullable<MetadataLogOptions['extraWrites']>
   /** Whether a broker is up with exactly this run id, which identifies one start of the broker's process. */
   readonly isUpWithRun: (brokerId: number, run: string) => boolean
+  readonly hasDiskFault: (brokerId: number) => boolean
   readonly hasExpiredCertificate: (brokerId: number) => boolean
   readonly onChange: () => void
 }
@@ -449,17 +451,20 @@ export class QuorumMember {
   }
 
   /**
-   * Transfers leadership of the metadata log if this broker is drained, is being decommissioned, cannot store
-   * metadata or has an expired certificate.
+   * Transfers leadership of the metadata log if this broker is drained, is being decommissioned, has a disk fault,
+   * cannot store metadata or has an expired certificate.
    */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
-    const { hasExpiredCertificate } = this.#options
-    const mustTransfer = isDrainedOrDecommissioning(this.image, brokerId) || this.#storeError() !== null
+    const { hasExpiredCertificate, hasDiskFault } = this.#options
+    const isUrgent = hasDiskFault(brokerId)
+    const mustTransfer = isUrgent || isDrainedOrDecommissioning(this.image, brokerId) || this.#storeError() !== null
     if (!mustTransfer && !hasExpiredCertificate(brokerId)) return
     const mayLead = (id: number): boolean =>
       !isDrainedOrDecommissioning(this.image, id) && (mustTransfer || !hasExpiredCertificate(id))
-    const successor = bestSuccessor(this.partition, brokerId, mayLead)
+    const successor =
+      bestSuccessor(this.partition, brokerId, mayLead) ??
+      (isUrgent ? bestSuccessor(this.partition, brokerId, () => true) : null)
     if (successor !== null) this.partition.transferLeadership(successor)
   }
 

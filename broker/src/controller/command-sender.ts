@@ -21,12 +21,15 @@ export interface CommandSenderOptions {
   readonly requests: PeerRequests
   /** Returns the highest feature level that a broker supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
+  /** Says why this broker's disk stores nothing now, as a clause; null if it does. Default: null. */
+  readonly diskBlockage?: () => string | null
   readonly clock: Clock
   /** Returns numbers in [0, 1), for retry jitter. */
   readonly random: () => number
 }
 
 const BACKOFF = { initialMs: 10, maxMs: 500 }
+const DISK_CHECK_INTERVAL_MS = 500
 
 /** Errors after which the command is retried with the same id. */
 const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
@@ -87,6 +90,18 @@ export class CommandSender {
     throw new StratalogError('NOT_CONTROLLER', text)
   }
 
+  /** So does a broker whose disk keeps it from applying the change. */
+  assertCanApply(): void {
+    const blockage = this.#diskBlockage
+    if (blockage === null) return
+    const text = `broker ${this.#options.brokerId} cannot apply a metadata change, because ${blockage}`
+    throw new StratalogError('NOT_CONTROLLER', text)
+  }
+
+  get #diskBlockage(): string | null {
+    return this.#options.diskBlockage?.() ?? null
+  }
+
   async #sendWithRetries(command: PendingCommand): Promise<ControllerResponse> {
     const { clock, metadataLog, random } = this.#options
     const deadlineMs = clock.monotonicMs() + command.timeoutMs
@@ -96,12 +111,14 @@ export class CommandSender {
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
         const response = await this.#attempt(command, Math.ceil(deadlineMs - clock.monotonicMs()))
+        // The response has the whole result, so a broker whose disk hangs can still issue producer ids.
+        if (command.command.type === 'allocate-producer-ids') return response
         await this.#waitUntilApplied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
         return response
       } catch (error) {
         if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
-        if (clock.monotonicMs() + backoffMs >= deadlineMs) throw error
+        if (clock.monotonicMs() + backoffMs >= deadlineMs || this.#diskBlockage !== null) throw error
       }
       await this.#backOff(withJitter(backoffMs, random()))
     }
@@ -141,22 +158,29 @@ export class CommandSender {
 
   /**
    * Waits until this broker has applied the metadata up to the offset and, for a limited time, until it has opened the
-   * replicas of `topic`. Errors: REQUEST_TIMED_OUT.
+   * replicas of `topic`. Errors: REQUEST_TIMED_OUT, also as soon as the disk is known to store nothing.
    */
   async #waitUntilApplied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
     const { metadataLog, clock } = this.#options
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const cancel = clock.schedule(Math.max(1, remainingMs), () => {
+    const stopWaiting = (): void => {
       // Succeed even if the replicas are not open yet, because opening thousands of them takes time. The change is
       // committed, and clients can query which partitions have leaders.
       if (metadataLog.image.metadataOffset >= metadataOffset) resolve()
       else reject(notAppliedError(metadataOffset))
+    }
+    const cancelTimeout = clock.schedule(Math.max(1, remainingMs), stopWaiting)
+    const cancelChecks = clock.every(DISK_CHECK_INTERVAL_MS, () => {
+      if (this.#diskBlockage !== null) stopWaiting()
     })
     metadataLog
       .whenApplied(metadataOffset)
       .then(() => (topic === null ? undefined : metadataLog.whenTopicApplied(topic)))
       .then(resolve, reject)
-    await promise.finally(cancel)
+    await promise.finally(() => {
+      cancelTimeout()
+      cancelChecks()
+    })
   }
 
   /** Waits for `backoffMs`, or until the leadership of the metadata log changes. */

@@ -238,6 +238,8 @@ export interface DecisionContext {
   readonly nowMs?: () => number
   /** Whether the broker accepts records, as far as the controller knows. Default: all do. */
   readonly hasDiskSpace?: (brokerId: number) => boolean
+  /** Whether the broker has reported that its disk is slow or failing. Default: none has. */
+  readonly hasDiskFault?: (brokerId: number) => boolean
   /** Whether the controller's disk ignores the case of file names. Default: false. */
   readonly ignoresCase?: boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */
@@ -253,7 +255,10 @@ export interface DecisionContext {
 }
 
 /** The part of the context on which moves depend. */
-export type PlacementContext = Pick<DecisionContext, 'isBrokerUp' | 'hasDiskSpace' | 'standbyReplicaCount'>
+export type PlacementContext = Pick<
+  DecisionContext,
+  'isBrokerUp' | 'hasDiskSpace' | 'hasDiskFault' | 'standbyReplicaCount'
+>
 
 export interface Accepted {
   /** Empty if nothing would change. */

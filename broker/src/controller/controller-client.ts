@@ -40,7 +40,13 @@ export interface ControllerClientOptions
     Pick<ActiveControllerOptions, 'refreshLeaderReports'>,
     Pick<
       DecisionContext,
-      'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader' | 'hasDiskSpace' | 'ignoresCase' | 'standbyReplicaCount'
+      | 'isBrokerUp'
+      | 'isRegisteredProcessUp'
+      | 'hasLeader'
+      | 'hasDiskSpace'
+      | 'hasDiskFault'
+      | 'ignoresCase'
+      | 'standbyReplicaCount'
     > {
   readonly randomBytes: (count: number) => Buffer
 }
@@ -539,6 +545,7 @@ export class ControllerClient {
       throw new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'command_id' } })
     }
     if (this.#isForClient || command.type === 'allocate-producer-ids') this.#sender.assertNotCutOff()
+    if (this.#isForClient) this.#sender.assertCanApply()
     const commandId = clientCommandId === '' ? this.#randomBytes(12).toString('hex') : clientCommandId
     return this.#sender.send({ commandId, command, validateOnly, timeoutMs: COMMAND_TIMEOUT_MS, user })
   }

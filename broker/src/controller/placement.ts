@@ -20,7 +20,7 @@ import { quorumOf } from './commands.ts'
 import { type FailureDomain, failureDomainOf, totalSharingCost } from './failure-domains.ts'
 import { membersOf } from './intent.ts'
 
-type Availability = Pick<DecisionContext, 'isBrokerUp' | 'hasDiskSpace'>
+type Availability = Pick<DecisionContext, 'isBrokerUp' | 'hasDiskSpace' | 'hasDiskFault'>
 
 interface BrokerLoad extends FailureDomain {
   readonly brokerId: number
@@ -39,11 +39,15 @@ export function acceptsNewReplicas({
 }
 
 /** Says why a broker cannot take a new replica now, as a clause; null if it can. */
-export function unavailability(broker: BrokerImage, { isBrokerUp, hasDiskSpace }: Availability): string | null {
+export function unavailability(
+  broker: BrokerImage,
+  { isBrokerUp, hasDiskSpace, hasDiskFault }: Availability,
+): string | null {
   const name = `broker ${broker.brokerId}`
   if (broker.isDecommissioning) return `${name} is being decommissioned`
   if (!isBrokerUp(broker)) return `${name} is not up`
   if (broker.isDrained) return `${name} is drained`
+  if (hasDiskFault?.(broker.brokerId) === true) return `the disk of ${name} has a fault`
   return hasDiskSpace?.(broker.brokerId) === false ? `the disk of ${name} is full` : null
 }
 
@@ -60,7 +64,7 @@ export function checkFitsNextSite(image: MetadataImage, topic: string, factor: n
 export class ReplicaPlacer {
   readonly #loads: ReadonlyMap<number, BrokerLoad>
   readonly #candidates: readonly BrokerLoad[]
-  /** The candidates that are not available now: 1 for one that is only full, and otherwise 2. */
+  /** The candidates that are not available now: 1 for one whose disk is full or has a fault, and otherwise 2. */
   readonly #penalties = new Map<BrokerLoad, number>()
 
   constructor(image: MetadataImage, filter: (broker: BrokerImage) => boolean) {

@@ -167,15 +167,19 @@ export class AppendPath implements Tickable {
     else waiters.add(0, 0, NO_TIMEOUT, { kind: 'error', error }, done)
   }
 
-  /** Acknowledges the `acks=all` batches below `endOffset`, the new high watermark. */
+  /** Acknowledges the batches below `endOffset`, the new high watermark. */
   onCommitted(endOffset: number): void {
     const { group, log } = this.#parts
+    // The followers can commit a batch before this broker has written it.
+    if (endOffset > log.writtenEndOffset) this.onWritten(endOffset)
     let acknowledgedEnd = endOffset
     if (this.#needsMoreThanMajority()) {
       const matches = group.replicaStates().flatMap(({ role, matchOffset }) => (role === 'voter' ? matchOffset : []))
       acknowledgedEnd = Math.min(endOffset, matches.sort((a, b) => b - a)[this.#config.inSyncReplicasMin - 1] ?? 0)
     }
-    this.#commitWaiters.advanceTo(acknowledgedEnd, log.flushedEndOffset)
+    // A commit stands for a majority of syncs, unless the leader has counted its own copy before it was synced.
+    const countsOnlySyncs = this.#config.flushPolicy === 'fsync' && group.acknowledgedEnd <= log.flushedEndOffset
+    this.#commitWaiters.advanceTo(acknowledgedEnd, countsOnlySyncs ? endOffset : log.flushedEndOffset)
   }
 
   /** Called when a follower may have received committed batches. */
@@ -427,7 +431,7 @@ export class AppendPath implements Tickable {
   #completeWaiters({ acks }: ProduceOptions): void {
     const { log, group } = this.#parts
     if (acks === 'all') this.onCommitted(group.highWatermark)
-    else this.onWritten(log.writtenEndOffset)
+    else this.onWritten(Math.max(log.writtenEndOffset, group.highWatermark))
   }
 
   #durability({ acks }: ProduceOptions): Durability {

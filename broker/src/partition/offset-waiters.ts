@@ -90,10 +90,10 @@ export class OffsetWaiters {
 
   /**
    * Completes waiters in order, up to the first whose offset is not reached yet.
-   * @param flushedEndOffset end of the data that this broker has synced. A batch beyond it is never reported as
+   * @param syncedEnd end of the data that is known to be synced on a majority. A batch beyond it is never reported as
    * `fsynced`, even if the flush policy has changed.
    */
-  advanceTo(endOffset: number, flushedEndOffset: number): void {
+  advanceTo(endOffset: number, syncedEnd: number): void {
     if (this.#count === 0) return
     const nowMs = this.#clock.monotonicMs()
     while (this.#count > 0) {
@@ -101,7 +101,7 @@ export class OffsetWaiters {
       if (waiter.endOffset > endOffset) return
       this.#removeHead()
       if (waiter.done !== null && waiter.outcome.kind === 'ok') this.#latencies.observe((nowMs - waiter.startMs) / 1000)
-      waiter.done?.(waiter.endOffset > flushedEndOffset ? downgradeToReplicated(waiter.outcome) : waiter.outcome)
+      waiter.done?.(waiter.endOffset > syncedEnd ? downgradeToReplicated(waiter.outcome) : waiter.outcome)
     }
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
   }

@@ -81,7 +81,8 @@ export interface PartitionContext extends RaftGroupContext {
 
 /**
  * The context for partitions of internal topics. They may use the reserved disk space, their elections are never
- * deferred, and their traffic is counted separately.
+ * deferred, and their traffic is counted separately. Their leaders wait for their own disks, because a coordinator
+ * takes its own committed log for everything that it has acknowledged.
  */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
   return {
@@ -89,6 +90,7 @@ export function forInternalTopic(context: PartitionContext): PartitionContext {
     dormant: null,
     filePreparation: undefined,
     diskSpace: AMPLE_DISK_SPACE,
+    acknowledgesAheadOfDisk: false,
     traffic: context.internalTraffic,
   }
 }

@@ -340,7 +340,7 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
     this.#producers.state.markDurable(endOffset)
     this.parts.group.onLogFlushed()
     this.deletion.onCommitted()
-    // With `flush.policy=replicated`, the committed end of this replica can advance at a flush, after the commit.
+    // The flush can follow the commit: on a leader whose followers were faster, or with `flush.policy=replicated`.
     if (this.readPath.committedEnd > this.#lastNotifiedEnd) this.notify()
   }
 

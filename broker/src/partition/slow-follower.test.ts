@@ -18,7 +18,7 @@ async function writeWithStalledFollower(persistBacklogBytesMax: number) {
   for (let i = 0; i < BATCH_COUNT; i++) {
     assert.equal((await set.produce(clientBatch(`b${i}`, { valueBytes: BATCH_BYTES }))).kind, 'ok')
   }
-  return { set, resumeSyncs, backlog: set.host(3).environment!.persistBacklog! }
+  return { set, resumeSyncs, backlog: set.host(3).environment!.persistBacklog }
 }
 
 test('without a limit, the follower holds everything that the leader sends', async () => {
@@ -36,6 +36,20 @@ test('the follower drops records above the limit, and catches up once its disk d
   set.assertIdentical()
   assert.equal(set.at(3).bounds().leaderEpoch, leaderEpoch)
   assert.equal(backlog.bytes, 0)
+})
+
+test('the requests that wait for a hung disk are bounded even if they have no records', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], persistBacklogBytesMax: 10_000 })
+  await set.awaitLeader([1])
+  await set.produce(clientBatch('first'))
+  await set.runUntilCaughtUp()
+  const { leaderEpoch } = set.at(1).bounds()
+  set.host(3).fileSystem.holdSyncs()
+  await set.produce(clientBatch('second'))
+  await set.run(60_000)
+  const { bytes } = set.host(3).environment!.persistBacklog
+  assert.ok(bytes >= 10_000 && bytes < 12_000, `it holds ${bytes} bytes`)
+  assert.equal(set.at(1).bounds().leaderEpoch, leaderEpoch)
 })
 
 test('a partition makes progress while other partitions fill the backlog', async () => {

@@ -6,6 +6,8 @@
  *
  * The preferred leader of a new group campaigns without waiting for the election timeout. It repeats the campaign
  * during its first ticks, because other replicas may open the group later.
+ *
+ * A replica on a broker with a disk fault campaigns only after the others have had the time to win.
  */
 import type { RawNode } from 'raft-ts'
 import type { DormantGroup } from './dormant-groups.ts'
@@ -13,11 +15,15 @@ import type { Candidate } from './election-limiter.ts'
 import type { GroupMembers } from './group-members.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RaftGroupContext } from './raft-group-types.ts'
+import { brokerOfNode } from './raft-ids.ts'
+import { ELECTION_TICKS } from './raft-settings.ts'
 
 /** Ticks during which the preferred leader of a new group campaigns early. */
 const EARLY_CAMPAIGN_TICKS = 10
 /** Ticks between two early campaigns. */
 const EARLY_INTERVAL_TICKS = 2
+/** The campaigns that a replica with a disk fault skips. Raft tries again every tick or two. */
+const SKIPPED_CAMPAIGNS_MAX = 2 * ELECTION_TICKS
 
 interface CampaigningGroup extends Candidate, DormantGroup {
   /** Whether this node is the only voter. */
@@ -30,6 +36,8 @@ export class CampaignPolicy {
   readonly #members: GroupMembers
   readonly #context: RaftGroupContext
   #earlyTicksLeft = 0
+  /** The campaigns that were skipped for a disk fault since a leader was last known. */
+  #skippedCount = 0
 
   constructor(group: CampaigningGroup, node: RawNode<Buffer>, members: GroupMembers, context: RaftGroupContext) {
     this.#group = group
@@ -45,7 +53,8 @@ export class CampaignPolicy {
   start({ isNew, firstTerm, isRecovering }: RaftGroupState): boolean {
     const { groups, dormant } = this.#context
     const group = this.#group
-    if (isNew && group.isPreferred && this.#node.term === firstTerm) this.#earlyTicksLeft = EARLY_CAMPAIGN_TICKS
+    const isFirstLeader = isNew && group.isPreferred && this.#node.term === firstTerm
+    if (isFirstLeader && !this.#hasDiskFault) this.#earlyTicksLeft = EARLY_CAMPAIGN_TICKS
     const mayCampaign = !isNew && !isRecovering && !group.isSoleVoter
     const isDormant = mayCampaign && dormant?.add(group) === true
     this.#members.reportReachability(groups, mayCampaign && !isDormant)
@@ -57,7 +66,17 @@ export class CampaignPolicy {
   /** Tries to acquire a slot of the ElectionLimiter. Returns whether the node may start an election now. */
   tryAcquireSlot(): boolean {
     const { groups, elections } = this.#context
-    return this.#members.hasReachableMajority(groups) && elections.tryAcquire(this.#group)
+    if (!this.#members.hasReachableMajority(groups)) return false
+    if (this.#hasDiskFault && ++this.#skippedCount <= SKIPPED_CAMPAIGNS_MAX) return false
+    return elections.tryAcquire(this.#group)
+  }
+
+  onLeaderKnown(): void {
+    this.#skippedCount = 0
+  }
+
+  get #hasDiskFault(): boolean {
+    return this.#context.diskFaults.rulesOut(brokerOfNode(this.#node.id))
   }
 
   /**

@@ -4,6 +4,7 @@ import type { Offset } from '@stratalog/proto'
 import { type ConfChange, changeMembership, isVoter, type NodeId, type Position, type RawNode } from 'raft-ts'
 import { planMembership } from './membership-plan.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
+import type { DiskFaults } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt } from './raft-ids.ts'
 
 /** The state of a member, as its leader sees it. */
@@ -18,6 +19,8 @@ export interface ReplicaState {
   readonly isCaughtUp: boolean
   /** Whether it is a learner in another site. */
   readonly isStandby?: boolean
+  /** Whether its broker's disk rules it out as a leader; see {@link DiskFaults.rulesOut}. */
+  readonly hasDiskFault?: boolean
 }
 
 /** Progress of a membership change. At `unapproved`, only the approval of new voters is missing. */
@@ -34,10 +37,12 @@ export class GroupMembers {
   standbys: Standbys | null = null
   readonly #node: RawNode<Buffer>
   readonly #liveness: ReplicaLiveness
+  readonly #diskFaults: DiskFaults
 
-  constructor(node: RawNode<Buffer>, liveness: ReplicaLiveness) {
+  constructor(node: RawNode<Buffer>, liveness: ReplicaLiveness, diskFaults: DiskFaults) {
     this.#node = node
     this.#liveness = liveness
+    this.#diskFaults = diskFaults
   }
 
   /** All members except this node. */
@@ -59,7 +64,8 @@ export class GroupMembers {
       const isLive = id === this.#node.id || this.#liveness.isLive(id)
       const isCaughtUp = id === this.#node.id || (isLive && match >= caughtUpFrom)
       const role = learner ? 'learner' : 'voter'
-      const state: ReplicaState = { nodeId: id, role, matchOffset: endOffsetAt(match), isLive, isCaughtUp }
+      const progress: ReplicaState = { nodeId: id, role, matchOffset: endOffsetAt(match), isLive, isCaughtUp }
+      const state = this.#hasDiskFault(id) ? { ...progress, hasDiskFault: true } : progress
       return this.standbys?.applyTo(state) ?? state
     })
   }
@@ -75,7 +81,9 @@ export class GroupMembers {
     if (this.#node.hasPendingConfChange) return 'in-progress'
     const caughtUp = new Set(this.states().flatMap(({ nodeId, isCaughtUp }) => (isCaughtUp ? [nodeId] : [])))
     const isCaughtUp = (id: NodeId): boolean => caughtUp.has(id)
-    const plan = planMembership(this.#node.confState, { self: this.#node.id, voters, learners, unapproved, isCaughtUp })
+    const hasDiskFault = (id: NodeId): boolean => this.#hasDiskFault(id)
+    const goal = { self: this.#node.id, voters, learners, unapproved, isCaughtUp, hasDiskFault }
+    const plan = planMembership(this.#node.confState, goal)
     if (plan.kind === 'done' || plan.kind === 'unapproved') return plan.kind
     if (plan.kind === 'transfer') this.#node.transferLeadership(plan.to)
     // Rejected if too few voters would remain. The next call retries.
@@ -109,8 +117,14 @@ export class GroupMembers {
     const next = changeMembership(this.#node.confState, change)
     if (!this.#node.isLeader || next.kind !== 'changed' || isVoter(next.confState, this.#node.id)) return
     const { progress, endPosition } = this.#node
-    const successor = progress.find(({ id, match }) => next.confState.voters.includes(id) && match === endPosition)
+    const successor = progress.find(
+      ({ id, match }) => next.confState.voters.includes(id) && match === endPosition && !this.#hasDiskFault(id),
+    )
     if (successor !== undefined) this.#node.transferLeadership(successor.id)
+  }
+
+  #hasDiskFault(id: NodeId): boolean {
+    return this.#diskFaults.rulesOut(brokerOfNode(id))
   }
 }
 

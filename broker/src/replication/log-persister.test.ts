@@ -12,6 +12,7 @@ import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { EntryBatches } from './entry-codec.ts'
 import { LogPersister } from './log-persister.ts'
+import { PersistBacklog } from './persist-backlog.ts'
 import { RaftGroupState } from './raft-group-state.ts'
 import { RaftGroupStateStore } from './raft-group-state-store.ts'
 
@@ -44,6 +45,7 @@ async function newPersister(waits = false) {
   const persister = new LogPersister({
     log,
     state,
+    backlog: new PersistBacklog(Number.POSITIVE_INFINITY),
     batches: new EntryBatches({ nodeId: 1, members: state.row.conf.confState }),
     node: {
       durableCommit: () => commit.position,

@@ -28,7 +28,7 @@ export interface LogPersisterOptions {
   readonly state: RaftGroupState
   readonly batches: EntryBatches
   readonly node: PersistedNode
-  readonly backlog?: PersistBacklog | undefined
+  readonly backlog: PersistBacklog
 }
 
 /** The node whose requests are persisted. */
@@ -47,6 +47,8 @@ export interface PersistedNode {
 
 /** Limit on appended but unflushed bytes. It allows several group commits, so that the disk never idles. */
 const UNFLUSHED_BYTES_MAX = 16 * 1024 * 1024
+/** The approximate memory of a request and its responses. While a disk hangs, even requests without entries add up. */
+const REQUEST_OVERHEAD_BYTES = 1024
 
 interface QueuedRequest {
   readonly request: PersistRequest<Buffer>
@@ -62,7 +64,7 @@ export class LogPersister implements FlushListener {
   readonly #state: RaftGroupState
   readonly #batches: EntryBatches
   readonly #node: PersistedNode
-  readonly #backlog: PersistBacklog | undefined
+  readonly #backlog: PersistBacklog
   /** The bytes that this log contributes to the backlog. */
   #backlogBytes = 0
   /** The requests that are not reported yet, oldest first. */
@@ -94,12 +96,12 @@ export class LogPersister implements FlushListener {
 
   /** Whether the broker's backlog is full. A log with no part in it may still take entries, so that none starves. */
   get isBacklogged(): boolean {
-    return this.#backlogBytes > 0 && this.#backlog?.isFull === true
+    return this.#backlogBytes > 0 && this.#backlog.isFull
   }
 
   /** Queues a request. The log takes ownership of its entries. */
   submit(request: PersistRequest<Buffer>): void {
-    const sizeBytes = sizeOfEntries(request)
+    const sizeBytes = memoryOf(request)
     this.#queued.push({ request, sizeBytes, endOffset: 0, isStoring: false })
     this.#queuedBytes += sizeBytes
     this.#updateBacklog()
@@ -186,7 +188,7 @@ export class LogPersister implements FlushListener {
 
   #updateBacklog(): void {
     const bytes = this.#hasFailed || this.#isClosing ? 0 : this.#queuedBytes
-    this.#backlog?.add(bytes - this.#backlogBytes)
+    this.#backlog.add(bytes - this.#backlogBytes)
     this.#backlogBytes = bytes
   }
 
@@ -342,8 +344,8 @@ function changesMembers({ entries }: PersistRequest<Buffer>): boolean {
   return entries.some(({ kind }) => kind === 'config')
 }
 
-function sizeOfEntries({ entries }: PersistRequest<Buffer>): number {
-  let sizeBytes = 0
+function memoryOf({ entries }: PersistRequest<Buffer>): number {
+  let sizeBytes = REQUEST_OVERHEAD_BYTES
   for (const entry of entries) sizeBytes += entry.bytes
   return sizeBytes
 }

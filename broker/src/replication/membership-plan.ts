@@ -25,11 +25,13 @@ export interface MembershipGoal {
   /** Those of `voters` that must remain learners for now. */
   readonly unapproved?: readonly NodeId[]
   readonly isCaughtUp: (id: NodeId) => boolean
+  /** Such a voter becomes the leader only if no other can. Default: none has one. */
+  readonly hasDiskFault?: (id: NodeId) => boolean
 }
 
 export function planMembership(confState: ConfState, goal: MembershipGoal): MembershipPlan {
   if (isJoint(confState)) return { kind: 'wait' }
-  const { self, voters, learners, unapproved = [], isCaughtUp } = goal
+  const { self, voters, learners, unapproved = [], isCaughtUp, hasDiskFault } = goal
   const wanted = new Set([...voters, ...learners])
   const joining = [...wanted].filter((id) => !isMember(confState, id))
   const leavingLearners = confState.learners.filter((id) => !wanted.has(id))
@@ -40,8 +42,10 @@ export function planMembership(confState: ConfState, goal: MembershipGoal): Memb
   if (promoted.length === 0 && leaving.length === 0) return { kind: 'done' }
   if (!promoted.every(isCaughtUp)) return { kind: 'wait' }
   if (promoted.some((id) => unapproved.includes(id))) return { kind: 'unapproved' }
-  const isLeaderLeaving = leaving.includes(self)
-  const successor = isLeaderLeaving ? confState.voters.find((id) => voters.includes(id) && isCaughtUp(id)) : undefined
+  const successors = leaving.includes(self)
+    ? confState.voters.filter((id) => voters.includes(id) && isCaughtUp(id))
+    : []
+  const successor = successors.find((id) => hasDiskFault?.(id) !== true) ?? successors[0]
   if (successor !== undefined) return { kind: 'transfer', to: successor }
   return change([
     ...stepsOf('add-voter', promoted),

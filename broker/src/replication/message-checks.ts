@@ -14,3 +14,8 @@ export function defectOf(message: Message<Buffer>): string | null {
 export function continuesLog({ type, to, term }: Message<Buffer>, node: RawNode<Buffer>): boolean {
   return (type === 'append' || type === 'quiesce' || type === 'snapshot') && to === node.id && term >= node.term
 }
+
+/** Whether the message is an append without entries, whose response still waits for the earlier writes. */
+export function isEmptyAppend(message: Message<Buffer>): boolean {
+  return message.type === 'append' && message.entries.length === 0
+}

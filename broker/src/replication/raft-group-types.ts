@@ -57,6 +57,15 @@ export interface RaftGroupListener {
   onFailed(error: unknown): void
 }
 
+/** Tells which brokers should not lead because of their disks; see cluster/disk-health.ts. */
+export interface DiskFaults {
+  /**
+   * Whether a broker, which may be this one, has a disk fault. While this broker has one, it is also true for each
+   * broker whose disk is not known to be better.
+   */
+  rulesOut(brokerId: number): boolean
+}
+
 /** State shared by all Raft groups of a broker. */
 export interface RaftGroupContext {
   readonly commitLoop: CommitLoop
@@ -74,8 +83,11 @@ export interface RaftGroupContext {
    * the metadata log, get AMPLE_DISK_SPACE, which always reports that there is space.
    */
   readonly diskSpace: ReplicaDiskSpace
-  /** Limits the replicated bytes that wait for the disk. Undefined if the broker has no memory limit. */
-  readonly persistBacklog?: PersistBacklog | undefined
+  readonly diskFaults: DiskFaults
+  /** Limits the bytes that wait for the disk, apart from those whose producers still wait. */
+  readonly persistBacklog: PersistBacklog
+  /** Whether a leader reports entries as committed that a majority has persisted before it has. */
+  readonly acknowledgesAheadOfDisk: boolean
   /** Throttles file reads for lagging followers. */
   readonly catchUpThrottle: TokenBucket
   /** The same for standby replicas. It is separate, because acknowledgements can wait for a voter that catches up. */

@@ -43,7 +43,7 @@ import { FollowerLag } from './follower-lag.ts'
 import { GroupMembers, type ReconcileResult, ReplicaLiveness, type ReplicaState } from './group-members.ts'
 import { LogPersister, type PersistedNode } from './log-persister.ts'
 import { LostLogDetector } from './lost-log-detector.ts'
-import { continuesLog, defectOf } from './message-checks.ts'
+import { continuesLog, defectOf, isEmptyAppend } from './message-checks.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RoutableGroup } from './raft-group-table.ts'
 import type { CatchUpStart, RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
@@ -135,13 +135,16 @@ export class RaftGroup
     })
     this.#softState = { role: 'follower', leaderId: null, term: this.#node.term }
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
-    this.#members = new GroupMembers(this.#node, this.#liveness)
+    this.#members = new GroupMembers(this.#node, this.#liveness, context.diskFaults)
     this.#lostLogDetector = new LostLogDetector(ticks.clock)
     this.#diskSpaceGate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
     this.#campaignPolicy = new CampaignPolicy(this, this.#node, this.#members, context)
   }
 
-  /** Exclusive end of the entries that this replica knows to be committed and has persisted. */
+  /**
+   * Exclusive end of the entries that this replica knows to be committed. A follower has persisted them. A leader may
+   * have the newest ones only in memory, if a majority of the voters has persisted them without it.
+   */
   get highWatermark(): Offset {
     return this.#highWatermark
   }
@@ -268,7 +271,7 @@ export class RaftGroup
     const defect = defectOf(message)
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
     // Raft treats a dropped append as lost, and sends it again.
-    if (this.#persister.isBacklogged && carriesRecords(message)) return null
+    if (this.#persister.isBacklogged && (carriesRecords(message) || isEmptyAppend(message))) return null
     if (!this.#diskSpaceGate.accepts(message)) return null
     if (continuesLog(message, this.#node) && this.#listener.admits?.(message) === false) return null
     const lookups = missingLookups(message, this.#node, this.#storage)
@@ -485,7 +488,11 @@ export class RaftGroup
     if (this.#node.isLeader && this.#softState.role !== 'leader' && !this.#isStopped) this.#listener.onElected()
     this.#isDrainScheduled = false
     this.#hasUndrainedProposals = false
-    while (!this.#isStopped && this.#node.hasReady()) this.#handleReady(this.#node.ready())
+    while (!this.#isStopped) {
+      if (this.#node.hasReady()) this.#handleReady(this.#node.ready())
+      else if (this.#raiseHighWatermark(this.#committedAhead())) this.#listener.onCommitted(this.#highWatermark)
+      else break
+    }
     this.#isDraining = false
     if (this.#persisted.length > 0) this.#releasePersisted()
     this.#listener.onDrained?.()
@@ -510,14 +517,35 @@ export class RaftGroup
     if (committed !== null) {
       for (const entry of committed.entries) this.#applyChange(entry)
       this.#node.applied(committed.to)
-      this.#highWatermark = endOffsetAt(Math.max(this.#highWatermark, committed.to))
-      this.#context.meters.onCommitted(this, this.#highWatermark)
       if (this.#isBulkProposed && this.#node.isLeader) this.#log.evictTailIfUnread(this.#members.replicatedEnd())
     }
+    const hasAdvanced = committed !== null && this.#raiseHighWatermark(committed.to)
     if (leaderReady !== null) this.#hasCommittedInTerm = true
     if (softState !== null || leaderReady !== null) listener.onLeadershipChanged()
-    if (committed !== null) listener.onCommitted(this.#highWatermark)
+    if (hasAdvanced) listener.onCommitted(this.#highWatermark)
     for (const { context } of readStates) this.#confirmations?.confirm(Number(context))
+  }
+
+  /** Returns false if the high watermark has already reached the position. */
+  #raiseHighWatermark(position: Position): boolean {
+    if (position <= this.#highWatermark) return false
+    this.#highWatermark = endOffsetAt(position)
+    this.#context.meters.onCommitted(this, this.#highWatermark)
+    return true
+  }
+
+  /**
+   * The position up to which a leader reports a commit without waiting for its own disk; 0 if it must wait.
+   *
+   * The node applies only what it has persisted, so a membership change is never stored before its entry. The high
+   * watermark does not pass a change that is not applied. Acknowledged batches no longer count against the limits of
+   * their clients, so those of the persister take over: the log accepts only so many unflushed bytes, and so does the
+   * broker's backlog.
+   */
+  #committedAhead(): Position {
+    const node = this.#node
+    if (!this.isServing || !this.#context.acknowledgesAheadOfDisk || node.hasPendingConfChange) return 0
+    return this.#context.persistBacklog.isFull ? 0 : Math.min(node.commit, this.#log.logEndOffset)
   }
 
   #send(message: Message<Buffer>): void {
@@ -538,6 +566,7 @@ export class RaftGroup
     }
     if (softState.role === 'leader' && (role !== 'leader' || softState.term !== term)) this.standbys?.onElected()
     this.#softState = softState
+    if (softState.leaderId !== null) this.#campaignPolicy.onLeaderKnown()
     if (softState.role === 'leader' || softState.role === 'follower') this.#context.elections.release(this)
   }
 

@@ -17,6 +17,7 @@ import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { EntryBatches } from './entry-codec.ts'
 import { LogPersister } from './log-persister.ts'
+import { PersistBacklog } from './persist-backlog.ts'
 import { RaftGroupState } from './raft-group-state.ts'
 import { RaftGroupStateStore } from './raft-group-state-store.ts'
 import { endOffsetAt } from './raft-ids.ts'
@@ -61,6 +62,7 @@ async function driverOn({ fileSystem, store }: Machine): Promise<StorageDriver<B
   const persister = new LogPersister({
     log,
     state,
+    backlog: new PersistBacklog(Number.POSITIVE_INFINITY),
     batches: new EntryBatches({ nodeId: 1, members: confStateOf([1, 2, 3]) }),
     node: {
       durableCommit: () => Math.min(commit, log.flushedEndOffset),

@@ -94,8 +94,9 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     diskSpace,
     transport: network,
     random,
-    persistBacklog:
-      memoryLimitBytes === undefined ? undefined : new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
+    diskFaults: resources.diskHealth,
+    persistBacklog: new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
+    acknowledgesAheadOfDisk: true,
     producerBudget: new ProducerBudget(memoryShare('producers', memoryLimitBytes), clock),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     standbyThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),

@@ -16,11 +16,14 @@ import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import type { DiskWatch } from './disk-watch.ts'
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
 
 export interface RecoveringStoreOptions {
   readonly store: KeyValueStore
   readonly clock: { schedule(delayMs: number, task: () => void): () => void }
+  /** Tracks each attempt to write. */
+  readonly diskWatch?: DiskWatch | undefined
   /** Called with the error when a write fails, and with null when writes work again. */
   readonly onFailure: (error: StoreError | null) => void
   /** Called once if the store cannot recover. The process must then exit. */
@@ -187,7 +190,9 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
       if (attempt > 1) await this.#pause(exponentialDelayMs(attempt - 1, BACKOFF))
       try {
         if (this.#failure !== null) await this.#reopen()
-        await this.#options.store.batch(operations, { sync })
+        const { store, diskWatch } = this.#options
+        const written = store.batch(operations, { sync })
+        await (diskWatch?.watch(written) ?? written)
         break
       } catch (error) {
         this.#recordFailure(error)
@@ -283,12 +288,13 @@ export function createRecoveringStore(
   clock: Clock,
   logger: EventLog,
   onUnrecoverable: (error: unknown) => void,
+  diskWatch?: DiskWatch,
 ): RecoveringStore {
   const onFailure = (error: StoreError | null): void => {
     if (error === null) logger.info({}, 'the store accepts writes again')
     else logger.error({ err: error, hint: error.hint }, 'a write to the store has failed; reopening the store')
   }
-  return new RecoveringStore({ store, clock, onFailure, onUnrecoverable })
+  return new RecoveringStore({ store, clock, diskWatch, onFailure, onUnrecoverable })
 }
 
 export function storeProblems({ stalledBy }: WriteStall): string[] {

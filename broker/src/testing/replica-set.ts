@@ -64,6 +64,8 @@ export interface ReplicaSetOptions {
   readonly awakeGroupsMax?: number
   /** Bytes waiting for a broker's disk above which it drops appends. Default: no limit. */
   readonly persistBacklogBytesMax?: number
+  /** False for the behaviour of an internal topic. Default true. */
+  readonly acknowledgesAheadOfDisk?: boolean
   /** Chance that a message is lost. */
   readonly lossRate?: number
   /** Chance that a message is postponed to the next delivery round, so that later messages overtake it. */
@@ -90,6 +92,8 @@ export class ReplicaSet {
   readonly clock: ManualClock = new ManualClock()
   readonly random: () => number
   readonly hosts: Map<number, ReplicaHost> = new Map()
+  /** The brokers that are known to have a disk fault. */
+  readonly diskFaultIds: Set<number> = new Set()
   /** Number of messages that were dropped. */
   droppedCount = 0
   /** Called for each message that is about to arrive; false drops it. */
@@ -411,6 +415,8 @@ export class ReplicaSet {
       transport: { send },
       remoteBrokers: () => remoteIds,
       random: this.random,
+      diskFaults: { rulesOut: (brokerId) => this.diskFaultIds.has(brokerId) },
+      acknowledgesAheadOfDisk: this.#options.acknowledgesAheadOfDisk ?? true,
       persistBacklog: new PersistBacklog(this.#options.persistBacklogBytesMax ?? Number.POSITIVE_INFINITY),
       catchUpThrottle: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
       standbyThrottle: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),

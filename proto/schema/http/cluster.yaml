@@ -159,6 +159,7 @@ schemas:
           - stuck-group
           - lagging-group
           - broker-unreachable
+          - disk-fault
           - disk-full
           - disk-filling
           - under-replicated-partitions

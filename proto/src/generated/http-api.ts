@@ -450,6 +450,7 @@ export interface Problem {
     | 'stuck-group'
     | 'lagging-group'
     | 'broker-unreachable'
+    | 'disk-fault'
     | 'disk-full'
     | 'disk-filling'
     | 'under-replicated-partitions'

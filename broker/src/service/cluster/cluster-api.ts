@@ -12,6 +12,7 @@ import type {
 } from '../../cluster/cluster-types.ts'
 import { NO_PROBLEMS } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { describeDiskFault } from '../../cluster/disk-health.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { FeatureLevelChange } from '../../controller/controller-client.ts'
@@ -179,6 +180,14 @@ export class ClusterApi {
   get brokerIds(): number[] {
     const { brokers, controllers } = this.#options.controller().image
     return [...new Set([...brokers.keys(), ...controllers.map(({ brokerId }) => brokerId)])].sort((a, b) => a - b)
+  }
+
+  /** Names the fault of this broker's disk, for the readiness probe; null once the disk works again. */
+  get diskFaultText(): string | null {
+    const { brokerId, cluster } = this.#options
+    const { diskFault } = cluster
+    if (diskFault === null || diskFault.kind === 'recovering') return null
+    return `broker ${brokerId} is not ready, because ${describeDiskFault(diskFault)}`
   }
 
   /** Every authenticated caller may know it. */

@@ -8,6 +8,7 @@ import { CONSEQUENCES } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { brokerProblems } from './broker-problems.ts'
+import { diskFaultProblems } from './disk-fault-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { groupProblems } from './group-problems.ts'
 import { type Controllers, findPartitionCauses, isDown } from './partition-causes.ts'
@@ -36,6 +37,7 @@ export function findProblems(snapshot: ClusterSnapshot): RankedProblem[] {
   const up = brokers.filter((broker) => !isDown(broker))
   const problems = [
     ...brokerProblems(brokers, causes),
+    ...diskFaultProblems(brokers, partitions, controllers),
     ...diskProblems(up, causes.impactByBroker, hostOf, nowMs),
     ...groupProblems(groups, nowMs),
     ...snapshot.tableProblems,

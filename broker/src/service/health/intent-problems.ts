@@ -26,6 +26,7 @@ export function intentProblems(
   const context: PlacementContext = {
     isBrokerUp: ({ brokerId }) => byId.get(brokerId)?.isUp === true,
     hasDiskSpace: (brokerId) => !byId.has(brokerId) || !hasFullDisk(byId.get(brokerId)!),
+    hasDiskFault: (brokerId) => byId.get(brokerId)?.report?.health.diskFault !== undefined,
   }
   const { differences } = planCluster(image, context, {
     quorum: quorum?.voters.filter(({ role }) => role !== 'missing'),

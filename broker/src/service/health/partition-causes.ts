@@ -8,6 +8,7 @@
  */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
+import { blocksWrites } from '../../cluster/disk-assessment.ts'
 import { joinNames } from '../format-text.ts'
 
 /** The impact of a problem on the partitions of one or more brokers. */
@@ -31,7 +32,7 @@ export interface Outage extends Impact {
 
 export interface PartitionCauses {
   readonly outages: readonly Outage[]
-  /** By broker: the impact of replicas that are corrupt, on a full disk, or being rebuilt. */
+  /** By broker: the impact of replicas that are corrupt, on a disk that is full or has a fault, or being rebuilt. */
   readonly impactByBroker: ReadonlyMap<number, Impact>
   readonly unexplainedLeaderless: readonly PartitionStatus[]
   /** By broker: the number of partitions whose replica lags although the broker is healthy. */
@@ -53,6 +54,11 @@ export function hasFullDisk({ report }: BrokerStatus): boolean {
   // `room` is the broker's report on its free disk space.
   const level = report?.health?.room?.level
   return level === 'reserve' || level === 'exhausted'
+}
+
+/** Whether the broker's disk hangs or fails, so that its replicas count towards no majority. */
+export function hasBlockedDisk({ report }: BrokerStatus): boolean {
+  return blocksWrites(report?.health.diskFault)
 }
 
 export function findPartitionCauses(
@@ -138,8 +144,8 @@ function noImpact(): Impact {
 
 /** Whether a problem on the broker itself explains its missing replicas. */
 function hasLocalProblem({ report }: BrokerStatus): boolean {
-  const { damagedCount = 0, rebuild = null } = report?.health ?? {}
-  return damagedCount > 0 || rebuild !== null
+  const { damagedCount = 0, rebuild = null, diskFault } = report?.health ?? {}
+  return damagedCount > 0 || rebuild !== null || diskFault !== undefined
 }
 
 function replicaBrokersIn({ replicas }: PartitionStatus, brokerIds: ReadonlySet<number>): number[] {

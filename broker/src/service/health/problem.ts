@@ -17,6 +17,7 @@ const CLUSTER_PROBLEM_KINDS = [
   'no-controller',
   'damaged-replicas',
   'broker-unreachable',
+  'disk-fault',
   'disk-full',
   'disk-filling',
   'under-replicated-partitions',

@@ -9,7 +9,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { brokerIdsOf, replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { possibleVoterSets } from '../../metadata/promotions.ts'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
-import { hasFullDisk, isDown } from './partition-causes.ts'
+import { hasBlockedDisk, hasFullDisk, isDown } from './partition-causes.ts'
 
 /**
  * Returns the most failures, whichever they are, that leave every partition and the metadata log a majority of voters
@@ -23,7 +23,9 @@ export function toleranceOf(
   partitions: readonly PartitionStatus[],
   quorum: QuorumStatus | null,
 ): FailureTolerance {
-  const workingIds = new Set(brokerIdsOf(brokers.filter((broker) => !isDown(broker) && !hasFullDisk(broker))))
+  const isWorking = (broker: BrokerStatus): boolean =>
+    !isDown(broker) && !hasFullDisk(broker) && !hasBlockedDisk(broker)
+  const workingIds = new Set(brokerIdsOf(brokers.filter(isWorking)))
   const domains = new Map(Array.from(image.brokers.values(), (each) => [each.brokerId, failureDomainOf(each)]))
   const locatedIds = new Set(brokerIdsOf([...image.brokers.values()].filter((each) => isLocated(each))))
   const hostOf = (brokerId: number): string => domains.get(brokerId)?.host ?? ''

@@ -100,7 +100,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
       'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is repaired or rebuilt.',
     ),
     stratalog_broker_problems: gauge(
-      'Problems that this broker reports in `cluster health`, other than failed replicas and disk space, by consequence.',
+      'Problems that this broker reports in `cluster health`, other than failed replicas and those of the disk, by consequence.',
       'consequence',
     ),
     stratalog_replica_repairs_total: counter('Repairs of corrupt batches with copies from another replica.'),
@@ -157,6 +157,11 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_disk_size_bytes: gauge('Size of the disk that holds the data directory.'),
     stratalog_disk_free_bytes: gauge('Free space on the disk that holds the data directory.'),
     stratalog_disk_reserve_bytes: gauge('Free space below which the broker rejects writes.'),
+    stratalog_disk_fault: gauge(
+      '1 while the disk that holds `directory` has a fault of this kind: `slow`, `hung`, `failing` or `recovering`.',
+      'directory',
+      'kind',
+    ),
     stratalog_log_files_open: gauge('Open partition files.'),
     stratalog_fsync_duration_seconds: histogram('Time to flush a partition to disk, including queueing.'),
     stratalog_journal_in_use: gauge('1 while small writes share the syncs of a journal.'),

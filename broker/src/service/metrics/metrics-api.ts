@@ -168,7 +168,9 @@ function* brokerReadings(sources: MetricsApiOptions): Generator<Reading> {
   yield reading('stratalog_fetch_sessions', sources.fetchSessions.sessionCount)
   yield reading('stratalog_fetch_session_partitions', sources.fetchSessions.partitionCount)
   yield reading('stratalog_fetch_session_evictions_total', sources.fetchSessions.evictionCount)
-  const { disk, ownNotices } = cluster
+  const { disk, diskFault, ownNotices } = cluster
+  if (diskFault !== null)
+    yield reading('stratalog_disk_fault', 1, { directory: diskFault.directory, kind: diskFault.kind })
   for (const [kind, beginning] of Object.entries(BROKER_NOTICES))
     yield reading('stratalog_broker_notices', ownNotices.filter((text) => text.startsWith(beginning)).length, { kind })
   if (disk !== null) {

@@ -43,6 +43,7 @@ export interface ClusterMembers {
 export interface ClusterMember extends BrokerEndpoint {
   readonly isUp: boolean
   readonly isStandby: boolean
+  readonly hasDiskFault: boolean
 }
 
 export interface TopicLocatorOptions extends ServiceContext {
@@ -88,7 +89,8 @@ export class TopicLocator {
       controllerId: cluster.controllerId() ?? brokerId,
       brokers: addresses.endpoints(context).map((endpoint) => {
         const isUp = liveness.get(endpoint.brokerId)?.isUp === true
-        return { ...endpoint, isUp, isStandby: roleOf(this.#image, endpoint.brokerId) !== 'active' }
+        const isStandby = roleOf(this.#image, endpoint.brokerId) !== 'active'
+        return { ...endpoint, isUp, isStandby, hasDiskFault: cluster.hasDiskFault(endpoint.brokerId) }
       }),
     }
   }

@@ -10,14 +10,14 @@ type ProbeOperations = Omit<BrokerOperations, 'describeApi'>
 
 /** The handlers that are served without loading the router. */
 export function probeHandlers({ services, metrics, hostProbes }: HttpServerOptions): Handlers<ProbeOperations> {
-  // Only stale metadata is checked here, because a broker that is starting or stopping serves no requests at all.
+  // A broker that is starting or stopping needs no check, because it serves no requests at all.
   const assertReady = async (): Promise<void> => {
     const { stalenessError } = services.login.staleGate
     if (stalenessError !== null) {
       services.cluster.catchUp.reset()
       throw stalenessError
     }
-    const reason = (await hostProbes?.notReadyReason()) ?? null
+    const reason = services.cluster.diskFaultText ?? (await hostProbes?.notReadyReason()) ?? null
     if (reason !== null) throw new StratalogError('BROKER_NOT_AVAILABLE', reason)
   }
   return {

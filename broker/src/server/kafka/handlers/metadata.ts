@@ -20,7 +20,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { LoopSlices } from '../../../runtime/loop-slices.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { LocatedPartition, LocatedTopic } from '../../../service/topics/located-topics.ts'
-import type { TopicReference } from '../../../service/topics/topic-locator.ts'
+import type { ClusterMember, TopicReference } from '../../../service/topics/topic-locator.ts'
 import { authorizedOperations, clusterOperations, OPERATIONS_OMITTED } from '../authorized-operations.ts'
 import { metadataErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
@@ -81,15 +81,38 @@ async function metadata(
   // brokers, so they would otherwise be left with only this broker.
   const active = brokers.filter(({ isStandby }) => !isStandby)
   const isCutOff = 2 * active.filter(({ isUp }) => isUp).length < active.length
+  const listed = brokers.filter(({ isUp }) => isUp || isCutOff)
   return {
-    brokers: brokers
-      .filter(({ isUp }) => isUp || isCutOff)
-      .map(({ brokerId, host, port, rack }) => ({ nodeId: brokerId, host, port, rack: rack || null })),
+    brokers: withoutDiskFaults(listed, topics, controllerId).map(({ brokerId, host, port, rack }) => ({
+      nodeId: brokerId,
+      host,
+      port,
+      rack: rack || null,
+    })),
     clusterId,
     controllerId,
     topics: messages,
     ...(includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: clusterOperations(access, context) } : {}),
   }
+}
+
+/**
+ * Omits the brokers with a disk fault that the client does not need. Their metadata may be outdated, and a client keeps
+ * asking a listed broker for as long as its connection is open.
+ */
+function withoutDiskFaults(
+  brokers: readonly ClusterMember[],
+  topics: readonly (LocatedTopic | StratalogError)[],
+  controllerId: number,
+): readonly ClusterMember[] {
+  if (!brokers.some(({ hasDiskFault }) => hasDiskFault) || brokers.every(({ hasDiskFault }) => hasDiskFault))
+    return brokers
+  const leaderIds = new Set(
+    topics.flatMap((topic) => (isStratalogError(topic) ? [] : topic.partitions.map(({ leaderId }) => leaderId))),
+  )
+  return brokers.filter(
+    ({ brokerId, hasDiskFault }) => !hasDiskFault || brokerId === controllerId || leaderIds.has(brokerId),
+  )
 }
 
 function distinct(references: readonly TopicReference[]): TopicReference[] {

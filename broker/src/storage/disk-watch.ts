@@ -1,0 +1,148 @@
+/**
+ * Tracks the writes and syncs that wait for a disk, and those that fail.
+ *
+ * Their ages are counted in ticks. A stalled event loop delays the ticks as much as the completions, so it does not
+ * look like a slow disk, and no operation has to read the clock.
+ */
+import { messageOf } from '@stratalog/proto'
+import { type DiskSpace, type FileHandle, type FileSystem, fileErrorCode, shortageOf } from './file-system.ts'
+
+/** What has happened up to a tick. */
+export interface DiskActivity {
+  /** The ticks for which the oldest operation has been in flight; 0 if there is none. */
+  readonly oldestTicks: number
+  /** Whether an operation has failed since the previous tick, other than for a missing file. */
+  readonly hasFailed: boolean
+  /** The message of such an error if it was for lack of space; otherwise null. */
+  readonly spaceError: string | null
+}
+
+/** The operations that began between two ticks. */
+interface Cohort {
+  readonly tick: number
+  inFlightCount: number
+}
+
+/** A sync of more, such as that of a compacted segment, may take long on a healthy disk. */
+const WATCHED_SYNC_BYTES_MAX = 32 * 1024 * 1024
+
+export class DiskWatch {
+  #current: Cohort = { tick: 0, inFlightCount: 0 }
+  /** Oldest first. */
+  #earlier: Cohort[] = []
+  #hasFailed = false
+  #spaceError: string | null = null
+
+  /** Tracks the operation until it settles, and returns it. */
+  watch<T>(operation: Promise<T>): Promise<T> {
+    const cohort = this.#current
+    cohort.inFlightCount++
+    operation.then(
+      () => cohort.inFlightCount--,
+      (error: unknown) => {
+        cohort.inFlightCount--
+        this.onError(error)
+      },
+    )
+    return operation
+  }
+
+  onError(error: unknown): void {
+    this.#hasFailed ||= fileErrorCode(error) !== 'ENOENT'
+    if (shortageOf(error) === 'disk') this.#spaceError = messageOf(error)
+  }
+
+  tick(): DiskActivity {
+    const tick = this.#current.tick + 1
+    this.#earlier = [...this.#earlier, this.#current].filter(({ inFlightCount }) => inFlightCount > 0)
+    this.#current = { tick, inFlightCount: 0 }
+    const oldestTicks = tick - (this.#earlier[0]?.tick ?? tick)
+    const activity = { oldestTicks, hasFailed: this.#hasFailed, spaceError: this.#spaceError }
+    this.#hasFailed = false
+    this.#spaceError = null
+    return activity
+  }
+}
+
+/** Returns a file system whose writes and syncs `disk` tracks. Removals may take long, and nothing waits for them. */
+export function watchedFileSystem(fileSystem: FileSystem, disk: DiskWatch): FileSystem {
+  return {
+    get boot(): string {
+      return fileSystem.boot ?? ''
+    },
+    get queuesSyncs(): boolean {
+      return fileSystem.queuesSyncs ?? false
+    },
+    dropPages: fileSystem.dropPages,
+    open: async (path, options) => new WatchedFile(await disk.watch(fileSystem.open(path, options)), disk),
+    makeDirectory: (path) => disk.watch(fileSystem.makeDirectory(path)),
+    rename: (from, to) => disk.watch(fileSystem.rename(from, to)),
+    writeFileAtomic: (path, bytes) => disk.watch(fileSystem.writeFileAtomic(path, bytes)),
+    syncDirectory: (path) => disk.watch(fileSystem.syncDirectory(path)),
+    readDirectory: (path) => fileSystem.readDirectory(path),
+    remove: (path) => fileSystem.remove(path),
+    removeDirectory: (path) => fileSystem.removeDirectory(path),
+    exists: (path) => fileSystem.exists(path),
+    size: (path) => fileSystem.size(path),
+    readFile: (path) => fileSystem.readFile(path),
+    space: async (path): Promise<DiskSpace | null> => (await fileSystem.space?.(path)) ?? null,
+  }
+}
+
+class WatchedFile implements FileHandle {
+  readonly path: string
+  readonly readSmall?: NonNullable<FileHandle['readSmall']>
+  readonly allocate?: NonNullable<FileHandle['allocate']>
+  readonly #file: FileHandle
+  readonly #disk: DiskWatch
+  /** The bytes of asynchronous writes since the last sync. Synchronous ones are small. */
+  #unsyncedBytes = 0
+
+  constructor(file: FileHandle, disk: DiskWatch) {
+    this.path = file.path
+    this.#file = file
+    this.#disk = disk
+    if (file.readSmall !== undefined) this.readSmall = file.readSmall.bind(file)
+    if (file.allocate !== undefined) this.allocate = file.allocate.bind(file)
+  }
+
+  get writesBlock(): boolean {
+    return this.#file.writesBlock ?? false
+  }
+
+  read(buffer: Uint8Array, position: number): Promise<number> {
+    return this.#file.read(buffer, position)
+  }
+
+  write(buffers: readonly Uint8Array[], position: number): Promise<void> {
+    for (const { length } of buffers) this.#unsyncedBytes += length
+    return this.#disk.watch(this.#file.write(buffers, position))
+  }
+
+  writeSync(buffers: readonly Uint8Array[], position: number): void {
+    try {
+      this.#file.writeSync(buffers, position)
+    } catch (error) {
+      this.#disk.onError(error)
+      throw error
+    }
+  }
+
+  datasync(): Promise<void> {
+    const isWatched = this.#unsyncedBytes <= WATCHED_SYNC_BYTES_MAX
+    this.#unsyncedBytes = 0
+    return isWatched ? this.#disk.watch(this.#file.datasync()) : this.#file.datasync()
+  }
+
+  truncate(length: number): Promise<void> {
+    return this.#file.truncate(length)
+  }
+
+  size(): Promise<number> {
+    return this.#file.size()
+  }
+
+  close(): Promise<void> {
+    return this.#file.close()
+  }
+}
