@@ -74,15 +74,17 @@ export class DiskHealth implements DiskFaults {
   }
 
   #tick(): void {
-    const { brokerId, diskWatch, diskSpace } = this.#options
+    const { brokerId, diskWatch, diskSpace, onChange } = this.#options
+    const previousKind = this.#assessment.fault?.kind
     const { startsProbe, asksPeers } = this.#assessment.tick(diskWatch.tick(), !diskSpace.acceptsRecords(brokerId))
-    if (this.hasFault(brokerId) !== (this.#sinceMs !== null)) this.#onChange()
+    if (this.hasFault(brokerId) !== (this.#sinceMs !== null)) this.#recordTransition()
+    if (this.#assessment.fault?.kind !== previousKind) onChange()
     if (startsProbe) void this.#probe()
     if (asksPeers) this.#askPeers()
   }
 
-  #onChange(): void {
-    const { directory, clock, logger, onChange } = this.#options
+  #recordTransition(): void {
+    const { directory, clock, logger } = this.#options
     const { fault } = this.#assessment
     this.#sinceMs = fault === null ? null : clock.nowMs()
     if (fault === null) logger.info({ directory }, 'the disk has recovered: this broker takes its leaderships back')
@@ -90,7 +92,6 @@ export class DiskHealth implements DiskFaults {
       const fields = { directory, kind: fault.kind, detail: fault.detail, hint: HINT }
       logger.error(fields, 'the disk has a fault: leaderships move to brokers with working disks')
     }
-    onChange()
   }
 
   async #probe(): Promise<void> {

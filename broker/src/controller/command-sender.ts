@@ -66,7 +66,7 @@ export class CommandSender {
    * Sends a command and resolves once this broker has applied it.
    *
    * Errors: any error with which the controller rejects the command; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or
-   * REQUEST_TIMED_OUT at the deadline; SHUTTING_DOWN.
+   * REQUEST_TIMED_OUT at the deadline; NETWORK_EXCEPTION once this broker's disk stores nothing; SHUTTING_DOWN.
    */
   async send(command: PendingCommand): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -92,10 +92,12 @@ export class CommandSender {
 
   /** So does a broker whose disk keeps it from applying the change. */
   assertCanApply(): void {
-    const blockage = this.#diskBlockage
-    if (blockage === null) return
-    const text = `broker ${this.#options.brokerId} cannot apply a metadata change, because ${blockage}`
-    throw new StratalogError('NOT_CONTROLLER', text)
+    if (this.#diskBlockage !== null) throw this.#blockedError('NOT_CONTROLLER')
+  }
+
+  #blockedError(code: 'NOT_CONTROLLER' | 'NETWORK_EXCEPTION'): StratalogError {
+    const text = `broker ${this.#options.brokerId} cannot apply a metadata change, because ${this.#diskBlockage}`
+    return new StratalogError(code, text, { hint: 'Use another broker. `stratalog cluster health` shows the disks.' })
   }
 
   get #diskBlockage(): string | null {
@@ -118,7 +120,9 @@ export class CommandSender {
       } catch (error) {
         if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
-        if (clock.monotonicMs() + backoffMs >= deadlineMs || this.#diskBlockage !== null) throw error
+        // Clients take this code for a lost response, and repeat the change with its id on another broker.
+        if (this.#diskBlockage !== null) throw this.#blockedError('NETWORK_EXCEPTION')
+        if (clock.monotonicMs() + backoffMs >= deadlineMs) throw error
       }
       await this.#backOff(withJitter(backoffMs, random()))
     }

@@ -66,7 +66,8 @@ test('retries back off while the disk keeps failing, and the replica is reopened
   const { fileSystem, registry, produce, repairFor, place } = await opened()
   assert.equal(await produce('kept'), 'ok')
   let syncCount = 0
-  fileSystem.shouldFail = (operation) => operation === 'sync' && ++syncCount > 0
+  // The broker also probes a failing disk, at a rate of its own.
+  fileSystem.shouldFail = (operation, path) => operation === 'sync' && (path.endsWith('disk-probe') || ++syncCount > 0)
   assert.equal(await produce('lost'), 'STORAGE_ERROR')
   await repairFor(120_000)
   assert.ok(syncCount > 4 && syncCount < 30, String(syncCount))

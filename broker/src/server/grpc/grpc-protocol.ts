@@ -110,11 +110,13 @@ export class GrpcProtocol implements ProtocolServer {
     }
   }
 
-  /** Starts to report SERVING to health checks, except while draining or while `staleGate` reports stale metadata. */
+  /** Starts to report SERVING to health checks, except while draining, with stale metadata or a disk fault. */
   startServing(): void {
-    const { staleGate } = this.#options.services.login
-    const update = (): void => this.#health.setServing(!this.#isDraining && staleGate.stalenessError === null)
-    staleGate.onChange(update)
+    const { login, cluster } = this.#options.services
+    const isReady = (): boolean => login.staleGate.stalenessError === null && cluster.diskFaultText === null
+    const update = (): void => this.#health.setServing(!this.#isDraining && isReady())
+    login.staleGate.onChange(update)
+    cluster.onChange(update)
     update()
   }
 

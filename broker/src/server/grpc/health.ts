@@ -2,9 +2,9 @@
  * The standard health service (grpc.health.v1). A client checks one service by its name, or the whole broker by
  * the empty name.
  *
- * All names share one state: SERVING from readiness until shutdown begins, except while the metadata is stale. A failed
- * partition does not change the state, because the broker still serves its other partitions. DescribeCluster reports
- * unavailable partitions instead.
+ * All names share one state: SERVING from readiness until shutdown begins, except while the metadata is stale or the
+ * disk has a fault. A failed partition does not change the state, because the broker still serves its other partitions.
+ * DescribeCluster reports unavailable partitions instead.
  */
 import { type grpc, HealthService, StratalogError } from '@stratalog/proto'
 import type { OutboundStream } from '../stream-call.ts'

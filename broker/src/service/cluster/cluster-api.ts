@@ -190,6 +190,11 @@ export class ClusterApi {
     return `broker ${brokerId} is not ready, because ${describeDiskFault(diskFault)}`
   }
 
+  /** Calls `listener`, which must be cheap, whenever {@link diskFaultText} may have changed. */
+  onChange(listener: () => void): void {
+    this.#options.cluster.onChange(listener)
+  }
+
   /** Every authenticated caller may know it. */
   get history(): ClusterView['history'] {
     return this.#options.cluster.history
