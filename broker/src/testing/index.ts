@@ -33,6 +33,7 @@ export {
   spawnWithSmallDisks,
   unmountSmallDisk,
 } from './disk/small-disk.ts'
+export { HANG_MS, SyncDelays } from './disk/sync-delays.ts'
 export { CuttablePeerNetwork } from './network/cuttable-peer-network.ts'
 export { startBrokerBehindProxy } from './network/middlebox.ts'
 export { SlowLink } from './network/slow-link.ts'

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { SyncDelays } from '@stratalog/broker/testing'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { eventually, scaled, TemporaryDirectory, testRandom, until } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
@@ -11,11 +12,14 @@ import { type FileSystemName, LoopVolume } from './loop-volume.ts'
 
 const BROKER_IDS = [1, 2, 3]
 const CONTROL_ATTEMPTS_MAX = 5
+const SLOW_SYNC_MS = 500
 const random = testRandom('power-loss')
 
-async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Promise<number> {
+/** @param hasSlowDisk whether one disk becomes slow before each cut, so that its leaders run ahead of it. */
+async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number, hasSlowDisk: boolean): Promise<number> {
   using directory = new TemporaryDirectory()
   await using stack = new AsyncDisposableStack()
+  const delays = hasSlowDisk ? stack.use(await SyncDelays.install()) : null
   const dataDirOf = (brokerId: number): string => directory.join(`broker-${brokerId}`)
   const volumes: LoopVolume[] = []
   for (const id of BROKER_IDS)
@@ -31,7 +35,9 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
   const cutUnderLoad = async (): Promise<void> => {
     await load.run(bootstrap, async () => {
       await until(() => BROKER_IDS.map(dataDirOf).every(hasJournal), 'the journals')
-      const count = load.acknowledged.length + random.integer(10, 50) * PARTITION_COUNT
+      await delays?.set(cluster.broker(random.integer(1, BROKER_IDS.length)).pid, SLOW_SYNC_MS)
+      // With a slow disk, the cut comes before, during or after the handover of its leaderships.
+      const count = load.acknowledged.length + random.integer(10, hasSlowDisk ? 400 : 50) * PARTITION_COUNT
       await until(() => load.acknowledged.length > count, 'more writes')
       await LoopVolume.cutPower(volumes, cluster.brokers)
     })
@@ -75,8 +81,11 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
 }
 
 for (const fileSystem of ['ext4', 'xfs'] as const) {
-  test(`on ${fileSystem}, every acknowledged record survives, and an offline replay sees it`, async (t) => {
-    if (process.getuid?.() !== 0) return t.skip('needs root to mount file systems')
-    t.diagnostic(`${scaled(1)} cuts, ${await cutRepeatedly(fileSystem, scaled(1))} acknowledged records`)
-  })
+  for (const hasSlowDisk of [false, true]) {
+    const place = hasSlowDisk ? `${fileSystem} with one slow disk` : fileSystem
+    test(`on ${place}, every acknowledged record survives, and an offline replay sees it`, async (t) => {
+      if (process.getuid?.() !== 0) return t.skip('needs root to mount file systems')
+      t.diagnostic(`${scaled(1)} cuts, ${await cutRepeatedly(fileSystem, scaled(1), hasSlowDisk)} acknowledged records`)
+    })
+  }
 }
