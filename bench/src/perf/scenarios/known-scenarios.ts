@@ -2,6 +2,7 @@
 import { cloudVolumeScenario } from './cloud-volume.ts'
 import { compactionScenario } from './compaction.ts'
 import { defaultClientsScenario } from './default-clients.ts'
+import { diskFaultsScenario } from './disk-faults.ts'
 import { failoverScenario } from './failover.ts'
 import { featuresScenario } from './features.ts'
 import { kafkaImportScenario } from './kafka-import.ts'
@@ -26,6 +27,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'cloud-volume': cloudVolumeScenario,
   compaction: compactionScenario,
   'default-clients': defaultClientsScenario,
+  'disk-faults': diskFaultsScenario,
   failover: failoverScenario,
   features: featuresScenario,
   queues: queuesScenario,
