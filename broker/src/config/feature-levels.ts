@@ -18,7 +18,6 @@ export type Feature = keyof typeof FEATURES
 
 /** The level that each feature needs. */
 const FEATURES = {
-  'journaled-rolls': 6,
   'parked-jobs': 6,
   'renamed-queue-groups': 6,
   'moved-keys': 6,

@@ -512,7 +512,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
       await core.openFiles.withFile(logPath, (file) => file.truncate(sizeBytes))
       this.#hasUnsyncedTruncation = true
     }
-    const isJournaled = core.journal?.spansRolls === true && this.#suitsJournal(0) && !checkpointer.hasPendingRoll
+    const isJournaled = this.#suitsJournal(0) && !checkpointer.hasPendingRoll
     if (!isJournaled || this.#hasUnsyncedTruncation || core.flushedEndOffset < endOffset) await this.#sync()
     const next = Segment.empty(core.directory, endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)

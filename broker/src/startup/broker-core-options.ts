@@ -19,7 +19,6 @@ import type { EventLog } from '../runtime/event-log.ts'
 import type { Live } from '../runtime/live.ts'
 import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import type { ClientSettings } from '../service/client-services.ts'
-import type { JournalFormatVersion } from '../storage/data-directory.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { TieringFactory } from './tiered-storage.ts'
@@ -92,7 +91,7 @@ export interface BrokerCoreOptions {
   /** See CommitLoopOptions.defer. */
   readonly defer?: ((task: () => void) => void) | undefined
   /** See DataDirectory.allowJournal. Without it, the broker uses no journal. */
-  readonly allowJournal?: ((version: JournalFormatVersion) => Promise<void>) | undefined
+  readonly allowJournal?: (() => Promise<void>) | undefined
   /** See DataDirectory.ignoresCase. Default: false. */
   readonly ignoresCase?: boolean
   readonly topicsDirectory: string

@@ -77,7 +77,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     brokerId: toBrokerId(options.identity().brokerId),
     fileSystem,
     flusher,
-    journal: createJournal(options, { fileSystem, flusher, groupStates, commitLoop }, parts.image),
+    journal: createJournal(options, { fileSystem, flusher, groupStates, commitLoop }),
     openFiles,
     sharedPoints: new SharedRecoveryPoints(options.topicsDirectory, openFiles),
     tailCaches: new TailCacheBudget(limits.tailCacheBytes),
@@ -124,7 +124,6 @@ function createJournal(
     groupStates,
     commitLoop,
   }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'groupStates' | 'commitLoop'>,
-  image: () => MetadataImage,
 ): Journal | undefined {
   if (allowJournal === undefined) return undefined
   return new Journal({
@@ -139,12 +138,7 @@ function createJournal(
     prepare: async () => {
       const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
       if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
-      await allowJournal(2)
-      return true
-    },
-    allowSpanningRolls: async () => {
-      if (!allows(image(), 'journaled-rolls')) return false
-      await allowJournal(3)
+      await allowJournal()
       return true
     },
     onCorrupt: async (directory) =>

@@ -54,11 +54,10 @@ test('a directory of another broker, another cluster or a newer release is rejec
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 4/)
 })
 
-test('the format version is raised for a journal, and never lowered', async (t) => {
+test('the format version is raised for a journal', async (t) => {
   const path = await freshDirectory(t)
   const directory = await DataDirectory.open({ path, brokerId: 1 })
-  await directory.allowJournal(3)
-  await directory.allowJournal(2)
+  await directory.allowJournal()
   await directory.close()
   const again = await DataDirectory.open({ path, brokerId: 1 })
   t.after(() => again.close())

@@ -38,12 +38,10 @@ import { NodeFileSystem } from './node-file-system.ts'
 /** The format version of a new directory, which every release can open. */
 const FIRST_FORMAT_VERSION = 1
 /**
- * The format versions that allow a journal:
+ * The newest format version. Two allow a journal, and both are replayed alike:
  * - 2: its entries belong to a checkpoint's scan segment. Releases before 0.5.0 would miss them.
  * - 3: they may also belong to other segments. Release 0.5.0 would write them to the wrong file.
  */
-export type JournalFormatVersion = 2 | 3
-/** The newest format version. */
 const DATA_FORMAT_VERSION = 3
 /**
  * Identifies the broker and cluster that own the directory, as `key=value` lines.
@@ -178,8 +176,8 @@ export class DataDirectory {
   }
 
   /** Raises the format version, so that earlier releases refuse the directory. Durability: synced when it resolves. */
-  allowJournal(version: JournalFormatVersion): Promise<void> {
-    return this.#update({ version: Math.max(version, this.#properties.version) })
+  allowJournal(): Promise<void> {
+    return this.#update({ version: DATA_FORMAT_VERSION })
   }
 
   /** Prevents every later start on this directory. {@link close} waits until that is durable. */

@@ -40,8 +40,6 @@ export interface JournalOptions extends JournalReplayOptions {
   readonly userCountMax: number
   /** Called before the file is created. Resolves to false if it must not be. */
   readonly prepare: () => Promise<boolean>
-  /** Called periodically until it resolves to true, after which a token may span a roll. Default: never. */
-  readonly allowSpanningRolls?: () => Promise<boolean>
   readonly limits?: JournalLimits
 }
 
@@ -80,7 +78,6 @@ export class Journal {
   #lastUsedHead = 0
   #isSyncingSegments = false
   #isWriteScheduled = false
-  #spansRolls = false
   /** Cancels the padding of a ring in use, or the retry for a retired one. */
   #cancelTimer: (() => void) | null = null
 
@@ -116,11 +113,6 @@ export class Journal {
 
   get isInUse(): boolean {
     return this.#ring !== null
-  }
-
-  /** Whether a log may keep its token when it begins a new segment, which the previous release cannot replay. */
-  get spansRolls(): boolean {
-    return this.#spansRolls
   }
 
   /** Whether a write of this size could be appended, now or once the journal exists. */
@@ -210,7 +202,6 @@ export class Journal {
       }
       const id = this.newToken()
       await this.#file.create(id, capacityBytes, signal)
-      await this.#allowSpanningRolls()
       const file = await this.#options.fileSystem.open(this.#file.path, { syncsSeparately: true, isDirect: true })
       try {
         this.#limits = this.#options.limits ?? (await limitsForDisk(file, clock))
@@ -238,10 +229,6 @@ export class Journal {
     }
   }
 
-  async #allowSpanningRolls(): Promise<void> {
-    this.#spansRolls ||= (await this.#options.allowSpanningRolls?.().catch(() => false)) === true
-  }
-
   /** Keeps the ring moving under a light load, and deletes it once a whole lap has had no entry. */
   #startPadding(ring: JournalRing): void {
     const { capacityBytes, lapMs } = this.#limits
@@ -250,7 +237,6 @@ export class Journal {
       if (ring.head - this.#lastUsedHead >= capacityBytes) return this.#retire(0)
       end = Math.max(ring.head, end + (capacityBytes * PADDING_INTERVAL_MS) / lapMs)
       ring.padTo(end)
-      void this.#allowSpanningRolls()
       void this.#checkFile(ring)
     })
   }

@@ -272,7 +272,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
   },
 
   async 'a roll waits for no sync of a segment or a directory, and holds up no other log'() {
-    const [host, a, b] = await startBusy({ spansRolls: true, capacityBytes: 64 * 4096 })
+    const [host, a, b] = await startBusy({ capacityBytes: 64 * 4096 })
     const { disk } = host
     const fill = async (value: string): Promise<void> => {
       const { length } = a.segments
@@ -284,17 +284,6 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     disk.injectLatency = (operation, _bytes, path) => (operation === 'sync' && path !== JOURNAL_PATH ? NEVER : null)
     await withoutWaiting(fill('second').then(() => write(a, 'after the roll')))
     assert.match(await recovered(disk, A), /second.*after the roll/s)
-  },
-
-  async 'while a rollback is possible, an entry belongs to the segment that its checkpoint names'() {
-    const [{ disk }, a] = await startBusy({ capacityBytes: 64 * 4096 })
-    const writeFileAtomic = disk.writeFileAtomic.bind(disk)
-    while (a.segments.length < 2) await write(a, 'old'.padEnd(2500))
-    await a.checkpoint()
-    disk.writeFileAtomic = (path, bytes) => (a.segments.length > 2 ? NEVER : writeFileAtomic(path, bytes))
-    while (a.segments.length < 3) await write(a, 'old'.padEnd(2500))
-    await write(a, 'after the roll')
-    assert.ok(!disk.contentOf(JOURNAL_PATH).includes('after the roll'))
   },
 
   async 'a merge of segments survives a kill before each of its steps'() {

@@ -68,11 +68,7 @@ class JournalSimulation {
   /** Returns the disk after a crash; null once the logs are done and the host has stopped. */
   async #runHost(disk: FakeFileSystem): Promise<FakeFileSystem | null> {
     const random = this.#random
-    const host = new SimulatedHost(disk, {
-      random,
-      userCountMax: random() < 0.2 ? 2 : 8,
-      spansRolls: this.#seed % 4 !== 0,
-    })
+    const host = new SimulatedHost(disk, { random, userCountMax: random() < 0.2 ? 2 : 8 })
     let phase: 'replay' | 'work' | 'stopped' = 'replay'
     const errors: unknown[] = []
     // Some syncs are slow, so that the ring fills up and writes overtake them.

@@ -39,8 +39,6 @@ export interface HostOptions {
   readonly random: () => number
   readonly userCountMax?: number
   readonly capacityBytes?: number
-  /** Whether the feature level allows a token to span a roll. Default false. */
-  readonly spansRolls?: boolean
   readonly demandCount?: number
   /** The directory of a log that is known to have records. */
   readonly writtenLog?: string
@@ -61,7 +59,7 @@ export class SimulatedHost {
 
   constructor(
     disk: FakeFileSystem,
-    { random, userCountMax = 8, spansRolls = false, prepare = async () => true, writtenLog, ...limits }: HostOptions,
+    { random, userCountMax = 8, prepare = async () => true, writtenLog, ...limits }: HostOptions,
   ) {
     this.disk = disk
     // Files are closed as soon as they have no lease.
@@ -74,7 +72,6 @@ export class SimulatedHost {
       clock: this.clock,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256))),
       commitLoop: this.#commitLoop,
-      allowSpanningRolls: async () => spansRolls,
       sleep: (ms) => sleepOn(this.clock, ms),
       userCountMax,
       prepare,

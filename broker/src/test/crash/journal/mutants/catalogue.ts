@@ -37,13 +37,6 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'this.#journalToken',
   ),
   defineMutant(
-    'journals-a-roll-that-the-previous-release-cannot-replay',
-    FROM_THIS_PROJECT,
-    WRITER,
-    'core.journal?.spansRolls === true && ',
-    '',
-  ),
-  defineMutant(
     'stalls-at-every-roll',
     FROM_THIS_PROJECT,
     WRITER,
