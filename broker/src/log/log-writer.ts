@@ -14,7 +14,7 @@
  * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
  */
 import { InvariantError, invariant, type Offset, toOffset } from '@stratalog/proto'
-import { lastOffsetOf } from '@stratalog/proto/records'
+import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
 import { type FileHandle, shortageOf } from '../storage/file-system.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { RoundLog } from './commit-loop.ts'
@@ -123,15 +123,18 @@ export class LogWriter implements RoundLog, JournalingWriter {
     if (core.state.kind === 'failed' || core.state.kind === 'closed') return
     core.options.sharedPoints?.write()
     const end = core.acknowledgedEnd
+    const safeEnd = core.config.flushPolicy === 'fsync' ? core.flushedEndOffset : core.writtenEndOffset
+    invariant(end <= safeEnd, 'a batch must not be acknowledged before its flush policy is met')
     while (this.#waiters.length > 0 && this.#waiters[0]!.targetOffset <= end) this.#waiters.shift()!.resolve(end)
     this.#listener?.onFlushed()
   }
 
   onJournaled(isDurable: boolean): void {
+    invariant(this.#flushingEnd !== null, 'a journal entry must belong to the flush in flight')
     if (this.#core.state.kind === 'failed') this.#endFlush()
     else if (!isDurable) this.#finishFlush(this.#syncActiveFile())
     else {
-      const recording = this.#advanceFlushedEnd(this.#flushingEnd!)
+      const recording = this.#advanceFlushedEnd(this.#flushingEnd)
       if (recording === null) this.#onFlushed()
       else this.#finishFlush(recording)
     }
@@ -277,6 +280,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
   #startWrite(): number {
     const core = this.#core
     const { activeSegment, tail, config, openFiles } = core
+    invariant(!this.#isWriting, 'only one write may be in flight')
     // While the frame before its own is in flight, the group may as well grow.
     const isJournaled = config.flushPolicy === 'fsync' && this.#suitsJournal(tail.pendingBytes)
     if (isJournaled && core.journal!.wakeAfterFrame(this)) return 0
@@ -353,6 +357,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
   #onGroupWritten(group: readonly Buffer[], sizeBytes: number): void {
     const core = this.#core
     if (core.state.kind === 'failed') throw core.state.error
+    invariant(baseOffsetOf(group[0]!, 0) === core.writtenEndOffset, 'a write must begin at the written end')
     const { activeSegment, config, options } = core
     const nowMs = options.clock.nowMs()
     for (const batch of group) activeSegment.addBatch(batch, 0, config.indexIntervalBytes, nowMs)
@@ -375,6 +380,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
       })
       return
     }
+    invariant(this.#flushingEnd === null, 'only one flush may be in flight')
     this.#isBackgroundFlushDue = false
     this.#flushingEnd = core.writtenEndOffset
     // The journal cannot make a truncation durable.
@@ -432,6 +438,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
   async #syncActiveFile(): Promise<void> {
     const core = this.#core
     const { writtenEndOffset } = core
+    invariant(core.state.kind !== 'failed', 'no sync may begin after a failed write or sync')
     // These writes can no longer be journaled, even if the sync does not begin.
     this.#isLengthDurable = false
     this.#journaled?.forgetWrites()
@@ -444,8 +451,13 @@ export class LogWriter implements RoundLog, JournalingWriter {
   }
 
   #advanceFlushedEnd(endOffset: Offset): Promise<unknown> | null {
-    this.#core.flushedEndOffset = endOffset
-    this.#core.options.listener?.onFlushed?.(endOffset)
+    const core = this.#core
+    invariant(
+      core.flushedEndOffset <= endOffset && endOffset <= core.writtenEndOffset,
+      'flushes must end in order, and cover only what is written',
+    )
+    core.flushedEndOffset = endOffset
+    core.options.listener?.onFlushed?.(endOffset)
     return this.#checkpointer.writeRecoveryPoint()
   }
 

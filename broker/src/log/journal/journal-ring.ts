@@ -6,6 +6,7 @@
  * such a frame.
  * Invariant: nothing is written after a failed write.
  */
+import { invariant } from '@stratalog/proto'
 import {
   encodeJournalFrame,
   JOURNAL_BLOCK_BYTES,
@@ -92,8 +93,9 @@ export class JournalRing implements RoundFrame {
     this.#isWriteDue = this.#inFlight !== null
     if (this.#isWriteDue || this.#isStopped) return
     const { entries, sizeBytes } = this.#takeFrame()
-    if (sizeBytes === 0) this.#rejectQueued()
-    else this.#inFlight = this.#writeFrame(entries, sizeBytes)
+    if (sizeBytes === 0) return this.#rejectQueued()
+    this.#assertWritable(sizeBytes)
+    this.#inFlight = this.#writeFrame(entries, sizeBytes)
   }
 
   /** Overwrites old frames up to `end`, unless new entries have already done so. */
@@ -104,6 +106,7 @@ export class JournalRing implements RoundFrame {
 
   /** Records that the segments of all entries below `end` are synced. */
   release(end: number): void {
+    invariant(this.#liveStart <= end && end <= this.#head, 'only durable frames may be released, and in order')
     this.#liveStart = end
   }
 
@@ -113,6 +116,16 @@ export class JournalRing implements RoundFrame {
     await this.#inFlight
     this.#rejectQueued()
     await this.#options.file.close().catch(() => undefined)
+  }
+
+  #assertWritable(sizeBytes: number): void {
+    const { capacityBytes } = this.#options
+    const end = this.#head + sizeBytes
+    invariant(this.#inFlight === null, 'only one frame may be in flight')
+    invariant(!this.#isStopped, 'no frame may follow a failed write')
+    invariant((this.#head % capacityBytes) + sizeBytes <= capacityBytes, 'a frame must end within its lap')
+    invariant(end - this.#declaredStart <= capacityBytes, 'a frame may overwrite only what was declared unneeded')
+    invariant(end - this.#liveStart <= capacityBytes - JOURNAL_BLOCK_BYTES, 'one block of the ring must stay free')
   }
 
   async #writeFrame(entries: readonly QueuedEntry[], sizeBytes: number): Promise<void> {

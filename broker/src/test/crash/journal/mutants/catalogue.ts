@@ -82,7 +82,7 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'writes-no-recovery-point-after-a-frame',
     FROM_THIS_PROJECT,
     WRITER,
-    'const recording = this.#advanceFlushedEnd(this.#flushingEnd!)',
+    'const recording = this.#advanceFlushedEnd(this.#flushingEnd)',
     'this.#core.flushedEndOffset = this.#flushingEnd\n      const recording = null',
   ),
   defineMutant(
