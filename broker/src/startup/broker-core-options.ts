@@ -9,6 +9,7 @@ import type { TopicDefaults } from '../config/topic-config.ts'
 import type { GroupConfig } from '../coordinator/consumer-groups/group-types.ts'
 import type { KeyIndexSettings } from '../keys/key-indexes.ts'
 import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
+import type { JournalLimits } from '../log/journal/journal-limits.ts'
 import type { LostReplica, PartitionLimits } from '../partition/partition-types.ts'
 import type { ListenerAddresses } from '../peer/listener-addresses.ts'
 import type { PeerAddress, PeerIdentity, PeerNetwork } from '../peer/peer-network.ts'
@@ -50,6 +51,8 @@ export interface BrokerCoreLimits {
   readonly diskReserveBytes?: number | null
   /** The number of brokers that share the disk. Default 1. */
   readonly diskBrokerCount?: number
+  /** Default: those for the disk's measured rate. */
+  readonly journal?: JournalLimits
 }
 
 export interface GroupCoordinatorSettings {
@@ -92,6 +95,8 @@ export interface BrokerCoreOptions {
   readonly defer?: ((task: () => void) => void) | undefined
   /** See DataDirectory.allowJournal. Without it, the broker uses no journal. */
   readonly allowJournal?: (() => Promise<void>) | undefined
+  /** See JournalOptions.sleep. Default: a timer of the process. */
+  readonly sleep?: (ms: number) => Promise<void>
   /** See DataDirectory.ignoresCase. Default: false. */
   readonly ignoresCase?: boolean
   readonly topicsDirectory: string

@@ -117,7 +117,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
 }
 
 function createJournal(
-  { allowJournal, topicsDirectory, clock, randomBytes, limits, logger }: BrokerCoreOptions,
+  { allowJournal, topicsDirectory, clock, sleep = setTimeout, randomBytes, limits, logger }: BrokerCoreOptions,
   {
     fileSystem,
     flusher,
@@ -133,11 +133,12 @@ function createJournal(
     clock,
     randomBytes,
     commitLoop,
-    sleep: setTimeout,
+    sleep,
+    limits: limits.journal,
     userCountMax: limits.openFilesMax / 2,
     prepare: async () => {
       const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
-      if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
+      if ((limits.journal ?? JOURNAL_LIMITS).capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
       await allowJournal()
       return true
     },

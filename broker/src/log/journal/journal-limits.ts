@@ -12,6 +12,8 @@ export interface JournalLimits {
   readonly demandCount: number
   /** The longest time that the ring takes for one lap, after which no erased value is left in it. */
   readonly lapMs: number
+  /** The time without a journal after one has failed. */
+  readonly pauseMs: number
 }
 
 const MIB = 1024 * 1024
@@ -23,6 +25,7 @@ export const JOURNAL_LIMITS: JournalLimits = {
   unsyncedBytesMax: 512 * 1024,
   demandCount: 1000,
   lapMs: 600_000,
+  pauseMs: 60_000,
 }
 
 export const FAST_DISK_LIMITS: JournalLimits = {

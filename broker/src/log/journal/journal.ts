@@ -40,7 +40,8 @@ export interface JournalOptions extends JournalReplayOptions {
   readonly userCountMax: number
   /** Called before the file is created. Resolves to false if it must not be. */
   readonly prepare: () => Promise<boolean>
-  readonly limits?: JournalLimits
+  /** Default: those for the disk's measured rate. */
+  readonly limits?: JournalLimits | undefined
 }
 
 const DEMAND_WINDOW_MS = 5000
@@ -50,8 +51,6 @@ const SLOW_DEMAND_SECONDS = 20
 const BACKGROUND_DELAY_MS = 10
 const PADDING_INTERVAL_MS = 500
 const RETRY_MS = 5000
-/** The time without a journal after one has failed. */
-const PAUSE_MS = 60_000
 /** Few segments are synced at once, so that the journal's writes do not queue behind theirs. */
 const CONCURRENT_SYNCS_MAX = 4
 
@@ -158,7 +157,7 @@ export class Journal {
     this.#users.delete(user)
     if (this.#ring === null && this.#state !== 'retired') return
     this.#replay.keep(token)
-    this.#retire(PAUSE_MS)
+    this.#retire(this.#limits.pauseMs)
   }
 
   /**
@@ -223,7 +222,7 @@ export class Journal {
       )
     } catch (error) {
       if (!signal.aborted) logger.warn({ err: error }, 'the journal could not be created: logs are synced separately')
-      this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS
+      this.#pausedUntilMs = clock.monotonicMs() + this.#limits.pauseMs
       this.#state = 'retired'
       await this.#replayAndRemove()
     }
@@ -284,7 +283,7 @@ export class Journal {
 
   #onFailed(error: unknown): void {
     this.#options.logger.warn({ err: error }, 'the journal could not be written: logs are synced separately')
-    this.#retire(PAUSE_MS)
+    this.#retire(this.#limits.pauseMs)
   }
 
   #retire(pauseMs: number): void {

@@ -22,6 +22,7 @@ const LIMITS: JournalLimits = {
   unsyncedBytesMax: 6000,
   demandCount: 2,
   lapMs: 4000,
+  pauseMs: 60_000,
 }
 
 export const CONFIG: LogConfig = {

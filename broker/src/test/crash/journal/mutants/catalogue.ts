@@ -138,8 +138,8 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'drops-the-entries-of-a-failed-log',
     'rabbitmq/ra#138',
     JOURNAL,
-    '    this.#replay.keep(token)\n    this.#retire(PAUSE_MS)',
-    '    this.#retire(PAUSE_MS)',
+    '    this.#replay.keep(token)\n    this.#retire(this.#limits.pauseMs)',
+    '    this.#retire(this.#limits.pauseMs)',
   ),
   defineMutant(
     'acknowledges-after-a-failed-journal-write',
