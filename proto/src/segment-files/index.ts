@@ -38,6 +38,8 @@ export {
   type SegmentBytes,
 } from './invalid-tail.ts'
 export {
+  decodeJournalFrame,
+  decodeJournalHeader,
   encodeJournalFrame,
   encodeJournalHeader,
   JOURNAL_BLOCK_BYTES,
@@ -47,6 +49,7 @@ export {
   JOURNAL_FRAME_HEADER_BYTES,
   JOURNAL_ID_BYTES,
   type JournalEntry,
+  type JournalHeader,
 } from './journal-format.ts'
 export { type IndexedEntry, type JournalIndex, readJournalEntry, readJournalIndex } from './journal-index.ts'
 export {

@@ -9,6 +9,8 @@
  * - `--transactions`: six more clients write transactions, three of them to a compacted topic. Each is its own
  *   coordinator; some give up, and some repeat batches and markers late.
  * - `--hanging-disks`: a third of the faults are disks that hang, then fail.
+ * - `--lost-journals`: half of the faults delete or corrupt the journal of one broker, while it runs or after a power
+ *   loss.
  * - `--moves`: on five or six brokers, half of the faults start a move, cut brokers off from the controllers at one of
  *   its steps, and then cancel or replace it, or decommission one of its brokers. Half of the seeds begin at the
  *   previous feature level. Not with `--repairs` or `--disasters`.
@@ -51,6 +53,7 @@ import {
   withHangingDisks,
   withInterruptedMoves,
   withKeys,
+  withLostJournals,
   withPartitions,
   withRepairs,
   withRollbacks,
@@ -67,6 +70,7 @@ const OPTIONS = {
   partitions: { type: 'string' },
   transactions: { type: 'boolean' },
   'hanging-disks': { type: 'boolean' },
+  'lost-journals': { type: 'boolean' },
   repairs: { type: 'boolean' },
   moves: { type: 'boolean' },
   disasters: { type: 'boolean' },
@@ -108,6 +112,10 @@ if (values.moves && (values.disasters || values.repairs || values.rollbacks)) {
   console.error('--moves cannot be combined with --disasters, --repairs or --rollbacks')
   process.exit(2)
 }
+if (values['lost-journals'] && (values.disasters || values.repairs || values.rollbacks)) {
+  console.error('--lost-journals cannot be combined with --disasters, --repairs or --rollbacks')
+  process.exit(2)
+}
 if (isTiered && transactions && (values.disasters || values.rollbacks)) {
   console.error('with --tiering, --transactions cannot be combined with --disasters or --rollbacks')
   process.exit(2)
@@ -134,7 +142,8 @@ const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const withWorkload = values.schemas ? withSchemas(keyed) : keyed
   const tiered = values.tiering ? withTiering(withWorkload) : withWorkload
   const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
-  const withFlips = values.repairs ? withRepairs(withDisks) : withDisks
+  const withJournals = values['lost-journals'] ? withLostJournals(withDisks) : withDisks
+  const withFlips = values.repairs ? withRepairs(withJournals) : withJournals
   const restored = values.rollbacks ? withRollbacks(withFlips) : withFlips
   const simulator = values.disasters ? withDisasters(restored) : restored
   const withPartitionCount =

@@ -119,3 +119,21 @@ export const CONVERGENCE_SEEDS: ReadonlyMap<number, string> = new Map([
   [160060615, 'the simulation missed that a sole voter had committed the addition of a second one while it opened'],
   [1008277136, 'the cluster claimed to tolerate a failure while its change from one controller to three was stalled'],
 ])
+
+/**
+ * The seeds above that were found by brokers without a journal, and keep running that way, by the flags of their
+ * variant. A seed that is found with the options that it draws does not belong here.
+ */
+export const SEEDS_WITHOUT_JOURNAL: ReadonlyMap<string, readonly number[]> = new Map([
+  ['--broker', [1, 9, 13, 24, 60, 6023, 8022, 176649151, 377906565756, 18, 1071358058645, 1071358059349, 1071358059411, 1071358059424, 384, 938, 442798833125, 699828365]],
+  ['--broker --tiering', [15, 19, 70, 606, 1003, 169420619, 224408338, 330088891, 564897409, 568355442, 730307548, 795282061, 795282117, 795282173, 795282879]],
+  ['--broker --tiering --disasters', [248271192, 432347508]],
+  ['--broker --moves', [350, 632, 643, 1004460310, 1004460436, 1004460890, 1004461013, 268774470, 615672247]],
+  ['--broker --sites', [10, 393, 464, 1016732279]],
+  ['--broker --site-losses', [64004427, 64004511, 64004976, 643676657, 643677328, 563249327817, 887283036, 887283390, 887283752]],
+  ['--broker --tiering --rollbacks', [670340310]],
+  ['--broker --schemas', [266625525, 72927293]],
+  ['--broker --schemas --disasters', [292286095]],
+  ['--broker --keys', [623347970]],
+  ['--broker --convergence', [160060615, 1008277136]],
+])

@@ -46,6 +46,13 @@ test('no acknowledged write is lost when a disk hangs, then fails, and reports t
   )
 })
 
+test('journals wrap, fill, span rolls and are replayed, and replicas that lose theirs catch up', async () => {
+  const reports = await assertSeeds({ seeds: fixedSeeds(4), faults: 'lostJournals' })
+  const counts = reports.flatMap(({ journal }) => Object.entries(journal!))
+  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+})
+
 test('transactions are atomic under all broker faults', async () => {
   await assertSeeds({ seeds: [0, 1], faults: 'transactions' })
 })

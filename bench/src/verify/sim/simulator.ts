@@ -10,6 +10,7 @@ import {
   BUCKET_FAULT_KINDS,
   drawBrokerOptions,
   drawIntentOptions,
+  drawJournalOptions,
   drawKeyOptions,
   drawSchemaOptions,
   drawSiteFaults,
@@ -29,9 +30,15 @@ import {
   type TieringSimOptions,
 } from '@stratalog/broker/simulation'
 import { HistoryChecker } from '../history/index.ts'
-import { MOVE_SEEDS, REGRESSION_SEEDS, SITE_SEEDS, TIERING_SEEDS } from './regression-seeds.ts'
+import { MOVE_SEEDS, REGRESSION_SEEDS, SEEDS_WITHOUT_JOURNAL, SITE_SEEDS, TIERING_SEEDS } from './regression-seeds.ts'
+
+/** @param hasJournal default: as the seed draws it. */
+type DrawOptions = (seed: number, hasJournal?: boolean) => BrokerSimOptions
 
 export interface BrokerSimulator extends Simulator<BrokerSimReport> {
+  /** The command line flags that select this simulator. */
+  readonly flags: string
+  readonly draw: DrawOptions
   readonly optionsOf: (seed: number) => BrokerSimOptions
 }
 
@@ -63,7 +70,7 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
     (_, index) => index % EVERY_FAULT_SEED_COUNT === seed % EVERY_FAULT_SEED_COUNT,
   )
   return {
-    ...drawBrokerOptions(seed),
+    ...drawBrokerOptions(seed, true),
     // This fault takes two draws: one to copy the store, and one to lose rows.
     faults: kinds.flatMap((kind) => (kind === 'lost-rows' ? [kind, kind] : [kind])),
     faultEveryMs: 1000,
@@ -116,16 +123,31 @@ export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
   })
 }
 
-/** Faults that destroy or remove a whole replica, which may be the only one with an intact copy of a batch. */
-const REPLICA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set([
+const JOURNAL_FAULTS: readonly BrokerFaultKind[] = ['deleted-journal', 'corrupt-journal']
+
+/** Runs the same seeds, but all have a journal, and about half of the faults delete or corrupt it. */
+export function withLostJournals(simulator: BrokerSimulator): BrokerSimulator {
+  return withChangedOptions(simulator, '--lost-journals', (options) => ({
+    ...options,
+    journal: drawJournalOptions(options.seed),
+    faults: [...options.faults, ...options.faults.map((_, index) => JOURNAL_FAULTS[index % 2]!)],
+    faultEveryMs: Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX),
+    faultyMs: FAULT_PHASE_MS_MAX,
+  }))
+}
+
+/** Faults that destroy data on one broker. A disaster would turn them into the loss of the only good copy. */
+const DATA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set([
   'wipe',
   'old-copy',
   'bit-flip',
   'cut-file',
   'lost-rows',
-  'move',
-  'balance',
+  ...JOURNAL_FAULTS,
 ])
+
+/** Faults that destroy or remove a whole replica, which may be the only one with an intact copy of a batch. */
+const REPLICA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set([...DATA_LOSSES, 'move', 'balance'])
 
 /** Runs the same seeds, but half of the faults corrupt different batches on several replicas of a partition. */
 export function withRepairs(simulator: BrokerSimulator): BrokerSimulator {
@@ -136,8 +158,6 @@ export function withRepairs(simulator: BrokerSimulator): BrokerSimulator {
   })
 }
 
-/** Faults that destroy data on one broker. A disaster would turn them into the loss of the only good copy. */
-const DATA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set(['wipe', 'old-copy', 'bit-flip', 'cut-file', 'lost-rows'])
 const FAULTS_BEFORE_DISASTER_MS = 10_000
 
 /** Runs the same seeds on 3 to 5 brokers, and ends a short fault phase with the loss of a majority and its recovery. */
@@ -398,14 +418,16 @@ function withChangedOptions(
   flags: string,
   change: (options: BrokerSimOptions) => BrokerSimOptions,
 ): BrokerSimulator {
-  const optionsOf = (seed: number): BrokerSimOptions => change(simulator.optionsOf(seed))
-  const command = `${simulator.command} ${flags}`
-  return { ...simulator, command, optionsOf, run: (seed, log) => simulateAndCheck(optionsOf(seed), log) }
+  const draw: DrawOptions = (seed, hasJournal) => change(simulator.draw(seed, hasJournal))
+  return { ...simulatorOf(`${simulator.flags} ${flags}`, draw), regressionSeeds: simulator.regressionSeeds }
 }
 
-/** @param flags the command line flags that select this simulator */
-function simulatorOf(flags: string, optionsOf: (seed: number) => BrokerSimOptions): BrokerSimulator {
+function simulatorOf(flags: string, draw: DrawOptions): BrokerSimulator {
+  const optionsOf = (seed: number): BrokerSimOptions =>
+    SEEDS_WITHOUT_JOURNAL.get(flags)?.includes(seed) ? draw(seed, false) : draw(seed)
   return {
+    flags,
+    draw,
     command: `npm run sim -- ${flags}`,
     run: (seed, log) => simulateAndCheck(optionsOf(seed), log),
     optionsOf,

@@ -222,6 +222,11 @@ export class FakeDirectoryEntries {
     return this.#durable.has(path)
   }
 
+  /** The file that has this path after such a crash; null if there is none. */
+  durableInode(path: string): FakeInode | null {
+    return this.#durable.get(path) ?? null
+  }
+
   /** Increases with every change to the directory's entries. */
   changeCountIn(directory: string): number {
     return (this.#changeCounts.get(directory) ?? 0) + this.#renamedDirectoryCount

@@ -161,6 +161,12 @@ export class FakeFileSystem implements FileSystem {
     this.#file(path).truncateDurably(length)
   }
 
+  /** Deletes a file, as another program would. Open handles keep working. */
+  removeDurably(path: string): void {
+    this.#names.unlink(path)
+    this.#names.sync(parentOf(path))
+  }
+
   /** Returns a file's content, which is valid until the next change. */
   contentOf(path: string): Buffer {
     return this.#file(path).content
@@ -179,6 +185,11 @@ export class FakeFileSystem implements FileSystem {
   /** Whether this path would still exist after a crash that loses all unsynced changes. */
   isEntryDurable(path: string): boolean {
     return this.#names.isDurable(path)
+  }
+
+  /** The file that has this path after such a crash; null if there is none. */
+  durableInode(path: string): FakeInode | null {
+    return this.#names.durableInode(path)
   }
 
   /** Returns the sorted names in a directory without counting an operation. */
@@ -226,7 +237,7 @@ export class FakeFileSystem implements FileSystem {
       this.#names.link(path, new FakeInode())
     }
     this.#openFileCount++
-    return new FakeFileHandle(path, this.#file(path), options.readonly === true, this.#disk())
+    return new FakeFileHandle(path, this.#file(path), options, this.#disk())
   }
 
   async readDirectory(path: string): Promise<string[]> {
@@ -436,12 +447,13 @@ class FakeFileHandle implements FileHandle {
   readonly datasync: Sync
   #open = true
 
-  constructor(path: string, inode: FakeInode, isReadonly: boolean, disk: HandleDisk) {
+  constructor(path: string, inode: FakeInode, options: OpenOptions, disk: HandleDisk) {
     this.path = path
     this.#inode = inode
-    this.#readonly = isReadonly
+    this.#readonly = options.readonly === true
     this.#disk = disk
-    this.datasync = disk.throughSyncQueue(() => this.#datasync())
+    const sync: Sync = () => this.#datasync()
+    this.datasync = options.syncsSeparately === true ? sync : disk.throughSyncQueue(sync)
     inode.onOpened()
   }
 

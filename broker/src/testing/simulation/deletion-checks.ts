@@ -15,8 +15,9 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import { replicaOfNode } from '../../replication/raft-ids.ts'
 import type { Discard } from '../disk/fake-file-system.ts'
+import type { DurableLog } from './durable-log.ts'
 import type { GroupLedger } from './group-ledger.ts'
-import { type BatchInfo, type LogImage, readWholeBatches } from './log-image.ts'
+import { type BatchInfo, readWholeBatches } from './log-image.ts'
 import type { ObservedBroker } from './observed-broker.ts'
 import { assertInvariant } from './violation.ts'
 
@@ -26,7 +27,7 @@ export interface ObservedGroups {
   ledgerOf(group: string, topicId: string): GroupLedger | null
   broker(brokerId: number): ObservedBroker | undefined
   /** The batches of a replica that would survive a power loss; null if the broker has never opened one. */
-  durableLogOf(broker: ObservedBroker, group: string): LogImage | null
+  durableLogOf(broker: ObservedBroker, group: string): DurableLog | null
 }
 
 /** The partition id in the name of a replica's directory, which may have a suffix. */
@@ -161,6 +162,6 @@ function mayBeTrimmed(topic: TopicImage | undefined): boolean {
   )
 }
 
-function hasBatch(log: LogImage | null, { base, crc }: BatchInfo, isTrimmed: boolean): boolean {
+function hasBatch(log: DurableLog | null, { base, crc }: BatchInfo, isTrimmed: boolean): boolean {
   return log !== null && (log.batchAt(base)?.crc === crc || (isTrimmed && log.start > base))
 }

@@ -1,14 +1,14 @@
 /** Checks that what a broker promises in a Raft message, an accepted append or a granted vote, is already on its disk. */
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
-import type { LogImage } from './log-image.ts'
+import type { DurableLog } from './durable-log.ts'
 import type { ObservedBroker } from './observed-broker.ts'
 import { assertInvariant } from './violation.ts'
 
 type MessageOf<Type extends Message<Buffer>['type']> = Message<Buffer> & { readonly type: Type }
 
 /** The batches of a replica that would survive a power loss; null if it has no directory. */
-type DurableLogLookup = (broker: ObservedBroker, group: string) => LogImage | null
+type DurableLogLookup = (broker: ObservedBroker, group: string) => DurableLog | null
 
 export class DurabilityChecks {
   readonly #durableLogOf: DurableLogLookup

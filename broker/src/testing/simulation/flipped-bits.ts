@@ -47,14 +47,15 @@ export class FlippedBits {
   }
 }
 
-/** Lists the batches of an intact replica that end at or below `endOffset`. */
+/** Lists the batches of an intact replica that end at or below `endOffset`, and are synced in their segment. */
 export function storedBatches({ fileSystem }: SimDisk, directory: string, endOffset: number): StoredBatch[] {
   const batches: StoredBatch[] = []
   for (const name of fileSystem.namesIn(directory).filter((each) => each.endsWith('.log'))) {
     const path = `${directory}/${name}`
     const bytes = fileSystem.contentOf(path)
+    const syncedBytes = fileSystem.inode(path)!.durable.length
     for (let position = 0; position < bytes.length; position += sizeOf(bytes, position)) {
-      if (lastOffsetOf(bytes, position) >= endOffset) return batches
+      if (position >= syncedBytes || lastOffsetOf(bytes, position) >= endOffset) return batches
       batches.push({ path, baseOffset: baseOffsetOf(bytes, position), position, sizeBytes: sizeOf(bytes, position) })
     }
   }

@@ -23,6 +23,7 @@ export {
 } from 'raft-ts/testing'
 export { FEATURE_LEVEL_MIN } from '../../config/feature-levels.ts'
 export { drawIntentOptions, type Layout } from './intent/intent-options.ts'
+export { drawJournalOptions } from './journal/journal-options.ts'
 export { drawKeyOptions, type KeySimOptions } from './keys/key-options.ts'
 export {
   BROKER_FAULT_KINDS,

@@ -3,6 +3,7 @@
  *
  * The image is updated incrementally as files grow, and is rebuilt if bytes were truncated or changed. It reads one of
  * two layers: `durable` is the data that is sure to survive a power loss, and `content` is the data that a reader sees.
+ * durable-log.ts adds the journal to the first.
  */
 import { basename, join } from 'node:path'
 import { invariant, isStratalogError } from '@stratalog/proto'
@@ -92,9 +93,37 @@ interface SegmentFile {
   position: number
 }
 
-export class LogImage {
+/** The batches of a log, as of its last refresh. */
+export class BatchList {
   /** The batches in offset order. There are no gaps unless the log is corrupt. */
   readonly batches: BatchInfo[] = []
+
+  /** Exclusive end of the log; 0 when there is none. */
+  get end(): number {
+    return this.batches.at(-1)?.end ?? 0
+  }
+
+  /** The batch that begins at that offset. */
+  batchAt(base: number): BatchInfo | null {
+    const at = this.indexAt(base)
+    const batch = this.batches[at]
+    return batch !== undefined && batch.base === base ? batch : null
+  }
+
+  /** Index of the first batch that ends after `offset`. */
+  indexAt(offset: number): number {
+    let low = 0
+    let high = this.batches.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.batches[middle]!.end <= offset) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}
+
+export class LogImage extends BatchList {
   readonly directory: string
   /** Incremented whenever {@link batches} is rebuilt, because bytes were truncated, changed or removed. */
   rebuildCount = 0
@@ -105,6 +134,7 @@ export class LogImage {
   #nameChangeCount = -1
 
   constructor(fileSystem: FakeFileSystem, directory: string, layer: 'content' | 'durable') {
+    super()
     this.#fileSystem = fileSystem
     this.directory = directory
     this.#layer = layer
@@ -114,11 +144,6 @@ export class LogImage {
   get start(): number {
     const [first] = this.#files
     return first === undefined ? 0 : Number.parseInt(basename(first.path), 10)
-  }
-
-  /** Exclusive end of the log; 0 when there is none. Call {@link refresh} first. */
-  get end(): number {
-    return this.batches.at(-1)?.end ?? 0
   }
 
   /** Whether this is an image of `fileSystem`. A crash creates a new file system. */
@@ -143,25 +168,6 @@ export class LogImage {
     )) {
       this.#read(file)
     }
-  }
-
-  /** The batch that begins at that offset. */
-  batchAt(base: number): BatchInfo | null {
-    const at = this.indexAt(base)
-    const batch = this.batches[at]
-    return batch !== undefined && batch.base === base ? batch : null
-  }
-
-  /** Index of the first batch that ends after `offset`. */
-  indexAt(offset: number): number {
-    let low = 0
-    let high = this.batches.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.batches[middle]!.end <= offset) low = middle + 1
-      else high = middle
-    }
-    return low
   }
 
   #hasOnlyGrown(): boolean {

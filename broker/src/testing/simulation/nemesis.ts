@@ -11,6 +11,7 @@ import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
 import { ClockJumps } from './clock-jumps.ts'
 import { arePromisesKeptByOthers, isCopyRecognized, promisesOf, registeredRuns } from './disk-rollback.ts'
+import type { JournalFaultKind } from './journal/journal-faults.ts'
 import { withRowsLost } from './lost-rows.ts'
 import { MoveInterrupter } from './move-interrupter.ts'
 import type { Operator } from './operator.ts'
@@ -104,6 +105,9 @@ export class Nemesis {
       case 'cut-file':
       case 'lost-rows':
         return this.#injectDiskFault(kind)
+      case 'deleted-journal':
+      case 'corrupt-journal':
+        return this.#destroyJournal(kind)
       case 'scattered-flips':
         return flipScatteredBits(this.#cluster, this.#random)
       case 'loss':
@@ -279,6 +283,28 @@ export class Nemesis {
     return true
   }
 
+  /** Destroys the journal of the chosen broker: while it runs, or after a power loss of its host or of all hosts. */
+  #destroyJournal(kind: JournalFaultKind): boolean {
+    const broker = this.#corruptibleBroker
+    const { journalFaults } = broker
+    const random = this.#random
+    if (!broker.isHealthy() || this.#holdsIrreplaceableReplica(broker) || !journalFaults.isJournalInUse) return false
+    const moment = random.pick(['running', 'before-power-loss', 'after-power-loss', 'after-power-loss-of-all'])
+    const losePower = (): void => {
+      broker.losePower()
+      this.#startLater(broker, random.below(3000))
+    }
+    if (moment === 'after-power-loss') losePower()
+    else if (moment === 'after-power-loss-of-all') this.#cutPowerToAll()
+    // The broker may not have noticed the fault by then.
+    else if (moment === 'before-power-loss')
+      this.#cluster.world.after(random.below(600), () => {
+        if (this.#running) losePower()
+      })
+    journalFaults.inject(kind, random)
+    return true
+  }
+
   /**
    * Whether the broker holds a replica of a partition that has, or is moving to, fewer than three replicas and so must
    * not lose any. Topics have so few if they are created before the third broker has ever started.
@@ -334,7 +360,8 @@ export class Nemesis {
   }
 
   /**
-   * Picks a log file of the broker. `length` is the number of leading bytes that are known to be flushed. Only those
+   * Picks a log file of the broker. `length` is the number of leading bytes that are known to be flushed and are
+   * synced in the file itself. Only those
    * may be corrupted, because corruption in later bytes would look like a torn write.
    */
   #pickLogFile(broker: SimBroker): { readonly path: string; readonly group: string; readonly length: number } | null {
@@ -352,9 +379,10 @@ export class Nemesis {
   #flushedLength(broker: SimBroker, group: string, path: string): number {
     const bytes = broker.disk.fileSystem.contentOf(path)
     const flushedEnd = broker.durableFlushedEnd(group)
+    const syncedBytes = Math.min(bytes.length, broker.disk.fileSystem.inode(path)!.durable.length)
     let length = 0
-    while (length < bytes.length && lastOffsetOf(bytes, length) < flushedEnd) length += sizeOf(bytes, length)
-    return Math.min(length, bytes.length)
+    while (length < syncedBytes && lastOffsetOf(bytes, length) < flushedEnd) length += sizeOf(bytes, length)
+    return Math.min(length, syncedBytes)
   }
 
   #degradeLinks(change: Partial<PeerLink>): boolean {

@@ -21,6 +21,7 @@ import { brokerOfNode, replicaOfNode } from '../../replication/raft-ids.ts'
 import { COMPACTED_TOPIC, CompactedLedger } from './compacted-ledger.ts'
 import { DeletionChecks } from './deletion-checks.ts'
 import { DurabilityChecks } from './durability-checks.ts'
+import { DurableLog } from './durable-log.ts'
 import { GroupLedger } from './group-ledger.ts'
 import { LogImage, readBatchInfo } from './log-image.ts'
 import type { ObservedBroker } from './observed-broker.ts'
@@ -53,7 +54,7 @@ interface ReplicaImages {
   /** The batches that a reader of the files sees. */
   readonly content: LogImage
   /** The batches that would survive a power loss. */
-  readonly durable: LogImage
+  readonly durable: DurableLog
 }
 
 /** Interval between checks of a compacted replica. */
@@ -326,6 +327,7 @@ export class Observer {
     this.deletions.onReplicaAdvanced(group, highWatermark, members)
     if (broker.isCorrupt(group)) return
     this.#checkWithinFlushed(watched)
+    this.#checkJournal(watched)
     this.#compareWithLedger(watched)
     this.onReplicaChecked(broker.id, partition)
   }
@@ -367,6 +369,21 @@ export class Observer {
       'served-within-flushed',
       () =>
         `${group} on broker ${broker.id} shows what is committed up to ${end}, and has ${images.durable.end} on disk`,
+    )
+  }
+
+  #checkJournal({ broker, group }: WatchedReplica): void {
+    const journaled = this.#durableLogOf(broker, group)?.journaled ?? []
+    if (journaled.length === 0) return
+    const content = this.contentOf(broker, group)!
+    const stale = journaled.find(({ base, crc, epoch }) => {
+      const batch = content.batchAt(base)
+      return batch?.crc !== crc || batch.epoch !== epoch
+    })
+    assertInvariant(
+      stale === undefined,
+      'replay-restores-log',
+      () => `a replay on broker ${broker.id} would write a batch at ${stale?.base} that ${group} no longer has`,
     )
   }
 
@@ -441,7 +458,7 @@ export class Observer {
     invariant: 'acknowledged-durable' | 'read-committed',
   ): void {
     const committers = this.#committersOf(partition, base)
-    const holds = (image: LogImage): boolean =>
+    const holds = (image: DurableLog): boolean =>
       image.batchAt(base)?.crc === crc || this.#hasRemoved(partition, image, base)
     const quorum = this.#checkQuorum(partition, holds, committers)
     assertInvariant(quorum.isReached, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${quorum.text}`)
@@ -453,7 +470,7 @@ export class Observer {
    */
   #checkQuorum(
     partition: Partition,
-    holds: (image: LogImage) => boolean,
+    holds: (image: DurableLog) => boolean,
     committers: ConfState | null = null,
   ): { readonly isReached: boolean; readonly text: string } {
     const group = groupOf(partition)
@@ -488,11 +505,11 @@ export class Observer {
   }
 
   /** Whether a replica of a tiered or size-limited partition starts after the offset. */
-  #hasRemoved({ history, topic }: Partition, image: LogImage, offset: number): boolean {
+  #hasRemoved({ history, topic }: Partition, image: DurableLog, offset: number): boolean {
     return (history !== null || this.sizeLimitedTopics.has(topic)) && image.start > offset
   }
 
-  #durableLogOf(broker: ObservedBroker, group: string): LogImage | null {
+  #durableLogOf(broker: ObservedBroker, group: string): DurableLog | null {
     const log = this.#imagesOf(broker, group)?.durable ?? null
     log?.refresh()
     return log
@@ -507,7 +524,7 @@ export class Observer {
     if (known?.content.isOf(fileSystem)) return known
     const images = {
       content: new LogImage(fileSystem, directory, 'content'),
-      durable: new LogImage(fileSystem, directory, 'durable'),
+      durable: new DurableLog(broker.disk.journal, directory),
     }
     this.#replicaImages.set(key, images)
     return images

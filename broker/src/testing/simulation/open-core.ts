@@ -1,5 +1,6 @@
 /** Starts a real broker core on the simulation's disk, clock and network. */
 
+import type { Random } from 'raft-ts/testing'
 import { BrokerCore } from '../../broker-core.ts'
 import { DynamicSettings } from '../../config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
@@ -15,6 +16,8 @@ import { openStore } from '../../startup/open-store.ts'
 import { memoryKeyIndexStorage } from '../../storage/key-index-storage.ts'
 import { MemoryBudget } from '../../storage/memory-budget.ts'
 import { TEST_GROUP_SETTINGS, testClientSettings } from '../default-settings.ts'
+import type { JournalCoverage, JournalSimOptions } from './journal/journal-options.ts'
+import { prepareForJournal } from './journal/journal-startup.ts'
 import type { SimIndexStorage } from './keys/sim-index-storage.ts'
 import type { BrokerSimOptions } from './options.ts'
 import { type SchemaEnvironment, simulatedSchemaServices } from './schemas/simulated-services.ts'
@@ -50,6 +53,7 @@ export interface SimEnvironment {
   readonly world: World
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
+  readonly journalCoverage: JournalCoverage
   /** Null unless topics are tiered. */
   readonly bucket: SimBucket | null
   /** Null unless clients use the schema registry. */
@@ -77,13 +81,31 @@ const METADATA_AGE_MS_MAX = 5000
 /** Short enough for retention to take effect during a run. */
 const FREQUENT_RETENTION_CHECK_MS = 2000
 
-function limitsOf({ seed, tiering, sites, intent, faults }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
+function limitsOf(options: BrokerSimOptions, startCount: number): BrokerCoreLimits {
+  const { seed, journal, tiering, sites, intent, faults } = options
   const needsRetention =
     tiering !== undefined || sites !== undefined || intent !== undefined || faults.includes('clock-jump')
-  const limits = needsRetention ? { ...LIMITS, retentionCheckMs: FREQUENT_RETENTION_CHECK_MS } : LIMITS
+  const limits = {
+    ...LIMITS,
+    ...(needsRetention && { retentionCheckMs: FREQUENT_RETENTION_CHECK_MS }),
+    ...(journal && { journal: journal.limits, openFilesMax: journal.openFilesMax }),
+  }
   // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
   // with thousands of partitions.
   return (seed + startCount) % 2 === 0 ? limits : { ...limits, awakeGroupsMax: 0 }
+}
+
+function writePathOf(
+  { roundDelayMsMax }: JournalSimOptions,
+  process: SimProcess,
+  random: Random,
+): Pick<BrokerCoreOptions, 'allowJournal' | 'defer' | 'sleep'> {
+  return {
+    // A simulated directory has no format version.
+    allowJournal: async () => undefined,
+    defer: (task) => process.defer(random.between(0, roundDelayMsMax), task),
+    sleep: (ms) => process.sleep(ms),
+  }
 }
 
 function schemaServicesOf({ schemas }: SimEnvironment, process: SimProcess): SchemaServicesFactory | undefined {
@@ -129,7 +151,8 @@ export async function openCore(
   const logger = loggerOf(broker)
   const storage = { store: disk.store, checkpoint: disk.checkpointStorage(), wasUsed: disk.clusterId !== null }
   const local = { fileSystem, metadataDirectory: METADATA_DIRECTORY, randomBytes, logger }
-  const { store, runs } = await openStore({ brokerId: id, ...storage, ...local })
+  const marker = sim.journal && (await prepareForJournal(disk))
+  const { store, runs } = await openStore({ brokerId: id, ...storage, ...local, ...marker })
   let registeredAt: number | null = null
   // The founding id is the random id chosen when the cluster was first formed. It is not stored on the simulated disk,
   // so that every start recovers it from the metadata log.
@@ -153,7 +176,8 @@ export async function openCore(
     join: [joinId ?? contactId ?? []].flat().map(peerAddressOf),
     clientAddress: { host: 'sim', port: CLIENT_PORT + id },
     peerAddress: peerAddressOf(id),
-    network: cluster.network.open(broker, process, identity),
+    network: cluster.network.open(broker, process, identity, sim.journal !== undefined),
+    ...(sim.journal && writePathOf(sim.journal, process, world.random(10_000 * id + 5000 + startCount))),
     dataDirectory: null,
     topicsDirectory: TOPICS_DIRECTORY,
     ...local,

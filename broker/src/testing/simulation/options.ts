@@ -8,6 +8,7 @@
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/cluster-reconciler.ts'
 import type { IntentSimOptions } from './intent/intent-options.ts'
+import { drawHasJournal, drawJournalOptions, type JournalSimOptions } from './journal/journal-options.ts'
 import type { KeySimOptions } from './keys/key-options.ts'
 import type { SchemaSimOptions } from './schemas/schema-options.ts'
 import type { DiskSpeed } from './sim-disk.ts'
@@ -48,6 +49,8 @@ export const BROKER_FAULT_KINDS = [
   'hanging-disk',
   'clock-jump',
   'lost-rows',
+  'deleted-journal',
+  'corrupt-journal',
 ] as const
 
 /**
@@ -115,6 +118,8 @@ export interface BrokerSimOptions {
   readonly hasRollback?: boolean
   /** With `interrupted-move`: the highest feature level that brokers support until their first restart. */
   readonly initialFeatureLevel?: number | undefined
+  /** If present, the brokers have a journal, and the rounds of their commit loop are events instead of microtasks. */
+  readonly journal?: JournalSimOptions
   /** If present, the brokers have a bucket, and all topics are tiered. */
   readonly tiering?: TieringSimOptions
   /** If present, clients use the schema registry. It cannot be combined with `tiering`. */
@@ -137,7 +142,7 @@ export function removesRecords({ tiering, faults, sites }: BrokerSimOptions): bo
 const UNLIMITED = Number.POSITIVE_INFINITY
 
 /** Draws the options of a seed. */
-export function drawBrokerOptions(seed: number): BrokerSimOptions {
+export function drawBrokerOptions(seed: number, hasJournal: boolean = drawHasJournal(seed)): BrokerSimOptions {
   const random = new Random(seed, 101)
   const brokerCount = random.pick([3, 3, 3, 3, 4, 5])
   return {
@@ -167,10 +172,13 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
       reorders: random.chance(0.3),
       bytesPerSecond: new Random(seed, 102).pick([UNLIMITED, UNLIMITED, 1_000_000, 300_000]),
     },
-    faults: drawFaults(random, new Random(seed, 103)),
+    faults: drawFaults(random, new Random(seed, 103), hasJournal),
     faultEveryMs: random.pick([1000, 2000, 4000]),
+    ...(hasJournal && { journal: drawJournalOptions(seed) }),
   }
 }
+
+const JOURNAL_FAULT_KINDS: readonly BrokerFaultKind[] = ['deleted-journal', 'corrupt-journal']
 
 /** Fault kinds that are drawn from a separate random stream, so that they do not change a seed's other options. */
 const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
@@ -180,11 +188,13 @@ const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
   'hanging-disk',
   'clock-jump',
   'lost-rows',
+  ...JOURNAL_FAULT_KINDS,
 ])
 
-function drawFaults(random: Random, separateRandom: Random): BrokerFaultKind[] {
+function drawFaults(random: Random, separateRandom: Random, hasJournal: boolean): BrokerFaultKind[] {
   const faults: BrokerFaultKind[] = []
   for (const kind of BROKER_FAULT_KINDS) {
+    if (!hasJournal && JOURNAL_FAULT_KINDS.includes(kind)) continue
     const source = SEPARATE_STREAM_KINDS.has(kind) ? separateRandom : random
     if (source.chance(0.4)) for (let weight = source.pick([1, 1, 2, 4]); weight > 0; weight--) faults.push(kind)
   }

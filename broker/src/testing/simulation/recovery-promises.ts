@@ -4,6 +4,7 @@
  */
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { RecoveryPlan } from '../../service/recovery/cluster-recovery.ts'
+import { DurableLog } from './durable-log.ts'
 import { type BatchInfo, LogImage } from './log-image.ts'
 import { METADATA_GROUP } from './observed-broker.ts'
 import type { Observer } from './observer.ts'
@@ -133,10 +134,10 @@ export class RecoveryPromises {
     return log?.batches.findLast((batch) => ledger?.has(batch))?.end ?? log?.start ?? 0
   }
 
-  #durableLog(broker: SimBroker, group: string): LogImage | null {
+  #durableLog(broker: SimBroker, group: string): DurableLog | null {
     const directory = broker.directoryOf(group)
     if (directory === null) return null
-    const image = new LogImage(broker.disk.fileSystem, directory, 'durable')
+    const image = new DurableLog(broker.disk.journal, directory)
     image.refresh()
     return image
   }

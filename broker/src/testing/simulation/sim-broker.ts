@@ -10,15 +10,16 @@ import type { BrokerCore } from '../../broker-core.ts'
 import { replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
+import { DurableLog } from './durable-log.ts'
 import { FlippedBits } from './flipped-bits.ts'
+import { JournalFaults } from './journal/journal-faults.ts'
 import type { Observer } from './observer.ts'
 import { groupOf } from './observer.ts'
 import { type CoreHost, openCore, type SimEnvironment } from './open-core.ts'
 import { HostClock } from './sim-clock.ts'
-import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
+import { JOURNAL_PATH, METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { SimDisk } from './sim-disk.ts'
 import { SimProcess } from './sim-process.ts'
 import { type Site, siteOf } from './sites/site-options.ts'
@@ -39,6 +40,7 @@ export class SimBroker implements CoreHost {
   readonly disk: SimDisk
   readonly clock: HostClock
   readonly observer: Observer
+  readonly journalFaults: JournalFaults
   /** Null while the broker is down. */
   process: SimProcess | null = null
   /** Null while the broker is down or starting. */
@@ -89,9 +91,10 @@ export class SimBroker implements CoreHost {
     this.site = options.sites && siteOf(options.sites, id)
     this.cluster = cluster
     this.observer = observer
-    this.disk = new SimDisk(world, world.random(1000 + id), world.random(2000 + id), options.disk)
+    this.disk = new SimDisk(world, world.random(1000 + id), world.random(2000 + id), options.disk, cluster.journalCoverage)
     this.clock = new HostClock(world)
     this.#flippedBits = new FlippedBits(this.disk)
+    this.journalFaults = new JournalFaults(this.disk, this.#generations)
     observer.add(this)
   }
 
@@ -107,6 +110,7 @@ export class SimBroker implements CoreHost {
     // Only brokers with odd ids use shared syncs.
     this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
     this.disk.fileSystem.onDiscard = (discard) => {
+      if (discard.path === JOURNAL_PATH) this.cluster.journalCoverage[this.core === null ? 'replayed' : 'retired']++
       if (!this.#isExiled) world.check(() => this.observer.deletions.onDiscard(this, discard))
     }
     world.addTrace(this.id, () => 'starts')
@@ -149,6 +153,11 @@ export class SimBroker implements CoreHost {
     this.isPoweredOff = true
     this.#die()
     this.disk.losePower()
+    for (const directory of this.disk.journal.id === null ? [] : this.#directories.values()) {
+      const log = new DurableLog(this.disk.journal, directory)
+      log.refresh()
+      if (log.dependsOnJournal) this.cluster.journalCoverage.dependentReplicas++
+    }
   }
 
   /** Shuts down gracefully. The process exits when the core has closed. */
@@ -281,7 +290,7 @@ export class SimBroker implements CoreHost {
 
   /** Whether the replica was deliberately corrupted and has not been repaired or replaced since. */
   isCorrupt(group: string): boolean {
-    return this.#isExiled || this.#corruptGroups.has(group)
+    return this.#isExiled || this.#corruptGroups.has(group) || this.journalFaults.isMisled(group)
   }
 
   /** Raft groups whose replica here is corrupt. */
@@ -306,8 +315,10 @@ export class SimBroker implements CoreHost {
     this.#flippedBits.flip(group, path, position, bit)
   }
 
-  /** Clears the marks of replicas whose flipped bits were repaired, so that they are checked again. */
+  /** Clears the marks of replicas that were repaired or have caught up, so that they are checked again. */
   clearRepaired(): void {
+    this.disk.journal.refresh()
+    this.journalFaults.update()
     for (const group of this.#flippedBits.takeRepaired()) {
       this.cluster.world.addTrace(this.id, () => `has repaired ${group}`)
       this.#corruptGroups.delete(group)
@@ -329,6 +340,7 @@ export class SimBroker implements CoreHost {
   /** Whether this generation of the replica, or a later one, was deliberately corrupted, even if since replaced. */
   wasCorrupted(group: string, generation: number): boolean {
     if (generation <= (this.#corruptGenerations.get(group) ?? -1)) return true
+    if (this.journalFaults.mayLackBatches(group, generation)) return true
     return generation === this.#rolledBackGenerations.get(group) && this.#assignedGeneration(group) > generation
   }
 
@@ -346,7 +358,7 @@ export class SimBroker implements CoreHost {
 
   /** Whether it is running, is registered, and has no corrupt replica. */
   isHealthy(): boolean {
-    return this.core !== null && this.isRegistered && this.#corruptGroups.size === 0
+    return this.core !== null && this.isRegistered && this.#corruptGroups.size === 0 && !this.journalFaults.isActive
   }
 
   /** The first offset on the replica's disk. */
@@ -362,21 +374,18 @@ export class SimBroker implements CoreHost {
 
   /** Returns the term and vote that would survive a power loss; null if none are stored. */
   durableVote(group: string): { readonly term: number; readonly vote: number | null } | null {
-    const row = this.disk.store.durableValue(group)
-    return row === null ? null : (JSON.parse(row.toString()) as GroupStateRow).hardState
+    return this.disk.durableRow(group)?.hardState ?? null
   }
 
   /** Whether the membership change that ends at offset `end` is stored so that it would survive a power loss. */
   hasDurableMembershipChange(group: string, end: number): boolean {
-    const row = this.disk.store.durableValue(group)
-    const conf = row === null ? null : (JSON.parse(row.toString()) as GroupStateRow).conf
+    const conf = this.disk.durableRow(group)?.conf ?? null
     return conf !== null && (conf.confPosition >= end || conf.pending.some((change) => change.end === end))
   }
 
   /** Returns the replica's flushed end offset as it is durably recorded in the store. */
   durableFlushedEnd(group: string): number {
-    const row = this.disk.store.durableValue(group)
-    return row === null ? 0 : (JSON.parse(row.toString()) as GroupStateRow).flushedEnd
+    return this.disk.durableRow(group)?.flushedEnd ?? 0
   }
 
   #sharedSyncOptions(process: SimProcess): Omit<SyncQueueOptions, 'syncAll'> {
@@ -402,6 +411,8 @@ export class SimBroker implements CoreHost {
   }
 
   #die(): void {
+    // A round defers both of its halves at once.
+    if (this.process?.deferredCount === 1) this.cluster.journalCoverage.interruptedRounds++
     this.process?.die()
     this.process = null
     this.core = null

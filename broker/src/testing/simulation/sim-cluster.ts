@@ -1,5 +1,6 @@
 /** A simulated cluster: its brokers, the network between them, and the ids of its deleted topics. */
 import type { Random } from 'raft-ts/testing'
+import { emptyJournalCoverage, type JournalCoverage } from './journal/journal-options.ts'
 import type { SimIndexStorage } from './keys/sim-index-storage.ts'
 import type { Observer } from './observer.ts'
 import type { BrokerSimOptions } from './options.ts'
@@ -14,6 +15,7 @@ export class SimCluster {
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
   readonly bucket: SimBucket | null
+  readonly journalCoverage: JournalCoverage = emptyJournalCoverage()
   readonly brokers: ReadonlyMap<number, SimBroker>
   /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>

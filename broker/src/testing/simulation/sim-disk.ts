@@ -5,11 +5,14 @@
  * bytes, the affected replicas count as corrupt, and are not checked until they are repaired or replaced.
  */
 import type { Random } from 'raft-ts/testing'
+import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
 import type { CheckpointStorage, StoreCheckpoint } from '../../storage/store-checkpoint.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
 import type { CrashLoss } from '../disk/fake-disk.ts'
 import { type DiskOperation, FakeFileSystem } from '../disk/fake-file-system.ts'
 import { MemoryStore, type StoreStep } from '../disk/memory-store.ts'
+import { JournalImage } from './journal/journal-image.ts'
+import type { JournalCoverage } from './journal/journal-options.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
 
@@ -53,6 +56,8 @@ export class SimDisk {
   #storeFullRate = 0
   /** A kind of key-value store operation, such as an append or a sync, that fails until `untilMs`. */
   #storeFault: { readonly step: StoreStep; readonly untilMs: number } | null = null
+  readonly journalCoverage: JournalCoverage
+  #journal: JournalImage | null = null
   readonly #world: World
   readonly #random: Random
   /** The random source for store faults. */
@@ -60,12 +65,26 @@ export class SimDisk {
   readonly #speed: DiskSpeed
   #healed = false
 
-  constructor(world: World, random: Random, storeRandom: Random, speed: DiskSpeed) {
+  constructor(world: World, random: Random, storeRandom: Random, speed: DiskSpeed, journalCoverage: JournalCoverage) {
+    this.journalCoverage = journalCoverage
     this.#world = world
     this.#random = random
     this.#storeRandom = storeRandom
     this.#speed = speed
     this.directoryId = this.#newId()
+  }
+
+  /** The durable content of the journal. */
+  get journal(): JournalImage {
+    if (this.#journal?.fileSystem !== this.fileSystem)
+      this.#journal = new JournalImage(this.fileSystem, this.journalCoverage)
+    return this.#journal
+  }
+
+  /** The stored state of a Raft group that would survive a power loss; null if there is none. */
+  durableRow(group: string): GroupStateRow | null {
+    const row = this.store.durableValue(group)
+    return row === null ? null : (JSON.parse(row.toString()) as GroupStateRow)
   }
 
   /** Attaches the disk to a broker process. With `sharedSyncs`, one sync can cover many files, as `syncfs` does. */

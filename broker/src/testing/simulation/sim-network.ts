@@ -91,8 +91,11 @@ export class SimNetwork {
     this.setConditions(link)
   }
 
-  /** Creates the network endpoint of a starting process. */
-  open(broker: NetworkHost, process: SimProcess, identity: () => PeerIdentity): PeerNetwork {
+  /**
+   * Creates the network endpoint of a starting process.
+   * @param queuesMessages whether Raft messages wait for a flush, as those of real connections do.
+   */
+  open(broker: NetworkHost, process: SimProcess, identity: () => PeerIdentity, queuesMessages: boolean): PeerNetwork {
     const previousEndpoint = this.#poweredOff.get(broker.id)
     this.#poweredOff.delete(broker.id)
     this.#applyCuts()
@@ -106,7 +109,7 @@ export class SimNetwork {
       }
       peers.crash()
     })
-    return new ProcessEndpoint(this, peers, broker, process)
+    return new ProcessEndpoint(this, peers, broker, process, queuesMessages)
   }
 
   /** Sets the network conditions for subsequent messages. */
@@ -165,8 +168,11 @@ class ProcessEndpoint implements PeerNetwork {
   readonly #peers: SimPeers
   readonly #broker: NetworkHost
   readonly #process: SimProcess
+  /** The messages that wait for a flush, and are lost if the process dies first; null if none ever wait. */
+  readonly #queued: Message<Buffer>[] | null
 
-  constructor(network: SimNetwork, peers: SimPeers, broker: NetworkHost, process: SimProcess) {
+  constructor(network: SimNetwork, peers: SimPeers, broker: NetworkHost, process: SimProcess, queuesMessages: boolean) {
+    this.#queued = queuesMessages ? [] : null
     this.#network = network
     this.#peers = peers
     this.#broker = broker
@@ -230,7 +236,18 @@ class ProcessEndpoint implements PeerNetwork {
     this.#process.world.addTrace(this.#broker.id, () => `sends ${describeMessage(message)}`)
     this.#network.sentCount++
     this.#broker.observer.onSent(this.#broker, message)
-    this.#peers.send(message)
+    const queued = this.#queued
+    if (queued === null) this.#peers.send(message)
+    else if (queued.push(message) === 1) {
+      // Most messages come from a round, which flushes them. That needs no further event.
+      queueMicrotask(() => {
+        if (queued.length > 0) this.#process.after(0, () => this.flush())
+      })
+    }
+  }
+
+  flush(): void {
+    for (const message of this.#queued?.splice(0) ?? []) this.#peers.send(message)
   }
 
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
@@ -258,6 +275,7 @@ class ProcessEndpoint implements PeerNetwork {
   }
 
   close(): Promise<void> {
+    this.#queued?.splice(0)
     return this.#peers.close()
   }
 

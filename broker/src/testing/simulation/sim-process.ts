@@ -11,6 +11,8 @@ export class SimProcess {
   readonly brokerId: number
   readonly #onFailed: (error: Error) => void
   readonly #deathListeners = new Set<() => void>()
+  /** The deferred tasks that have not run, oldest first. */
+  readonly #deferred: (() => void)[] = []
   #alive = true
   /** Events that wait for the process to resume; null while it runs. */
   #backlog: (() => void)[] | null = null
@@ -39,6 +41,17 @@ export class SimProcess {
     return () => {
       isActive = false
     }
+  }
+
+  /** The number of deferred tasks that have not run. */
+  get deferredCount(): number {
+    return this.#deferred.length
+  }
+
+  /** Like `setImmediate`: each task is an event of its own, and they run in order, whatever their delays. */
+  defer(delayMs: number, task: () => void): void {
+    this.#deferred.push(task)
+    this.after(delayMs, () => this.#deferred.shift()!())
   }
 
   /** Resolves after `delayMs`, or never if the process dies first. */

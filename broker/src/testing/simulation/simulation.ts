@@ -11,6 +11,7 @@ import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
 import type { IntentCoverage } from './intent/intent-options.ts'
 import { IntentRun } from './intent/intent-run.ts'
+import type { JournalCoverage } from './journal/journal-options.ts'
 import type { KeyCoverage } from './keys/key-options.ts'
 import { KeyRun } from './keys/key-run.ts'
 import type { MoveCoverage } from './move-interrupter.ts'
@@ -51,6 +52,8 @@ export interface BrokerSimReport {
   readonly failedSharedSyncs: number
   /** Number of errors that clients received, by code. */
   readonly errors: ReadonlyMap<string, number>
+  /** Null unless the brokers have a journal. */
+  readonly journal: JournalCoverage | null
   /** Null unless topics are tiered. */
   readonly tiering: TieringCoverage | null
   /** Null unless clients use the schema registry. */
@@ -149,6 +152,7 @@ async function simulate(
     elections: observer.electionCount,
     failedSharedSyncs: [...cluster.brokers.values()].reduce((sum, broker) => sum + broker.failedSharedSyncCount, 0),
     errors: clients.errors,
+    journal: options.journal === undefined ? null : cluster.journalCoverage,
     tiering: tiered?.coverage ?? null,
     schemas: schemas?.coverage ?? null,
     keys: keys?.coverage ?? null,

@@ -30,6 +30,8 @@ export type InvariantName =
   | 'members-durable'
   /** A follower serves committed records only as far as they are on its disk. */
   | 'served-within-flushed'
+  /** A replay of the journal would write no batch that the replica's log has since lost to a truncation. */
+  | 'replay-restores-log'
   /** Each sequence of a producer is in the log once, in order. */
   | 'dedupe-exact'
   | 'sequence-consecutive'
