@@ -164,13 +164,11 @@ export class Nemesis {
     const downMs = random.pick([0, 50, 500, 3000, 8000]) + random.below(200)
     switch (kind) {
       case 'kill':
-        broker.kill()
-        break
+      case 'power-loss':
+        this.#crash(broker, kind, downMs)
+        return true
       case 'restart':
         broker.stop()
-        break
-      case 'power-loss':
-        broker.losePower()
         break
       case 'stall':
         broker.process?.pause()
@@ -213,6 +211,18 @@ export class Nemesis {
     }
     this.#startLater(broker, downMs)
     return true
+  }
+
+  /** Half of the crashes wait until a round has sent its messages and has not written, which few would hit by chance. */
+  #crash(broker: SimBroker, kind: 'kill' | 'power-loss', downMs: number): void {
+    const crash = (): void => {
+      if (!this.#running) return
+      if (kind === 'kill') broker.kill()
+      else broker.losePower()
+      this.#startLater(broker, downMs)
+    }
+    if (this.#cluster.options.journal !== undefined && this.#random.chance(0.5)) broker.process!.interruptRound(crash)
+    else crash()
   }
 
   #startLater(broker: SimBroker, delayMs: number): void {

@@ -411,8 +411,7 @@ export class SimBroker implements CoreHost {
   }
 
   #die(): void {
-    // A round defers both of its halves at once.
-    if (this.process?.deferredCount === 1) this.cluster.journalCoverage.interruptedRounds++
+    if (this.process?.isWithinRound) this.cluster.journalCoverage.interruptedRounds++
     this.process?.die()
     this.process = null
     this.core = null

@@ -13,6 +13,7 @@ export class SimProcess {
   readonly #deathListeners = new Set<() => void>()
   /** The deferred tasks that have not run, oldest first. */
   readonly #deferred: (() => void)[] = []
+  readonly #roundInterruptions: (() => void)[] = []
   #alive = true
   /** Events that wait for the process to resume; null while it runs. */
   #backlog: (() => void)[] | null = null
@@ -43,15 +44,23 @@ export class SimProcess {
     }
   }
 
-  /** The number of deferred tasks that have not run. */
-  get deferredCount(): number {
-    return this.#deferred.length
+  /** Whether only the first half of a round has run. The commit loop defers both at once, and nothing else defers. */
+  get isWithinRound(): boolean {
+    return this.#deferred.length === 1
   }
 
   /** Like `setImmediate`: each task is an event of its own, and they run in order, whatever their delays. */
   defer(delayMs: number, task: () => void): void {
     this.#deferred.push(task)
-    this.after(delayMs, () => this.#deferred.shift()!())
+    this.after(delayMs, () => {
+      if (this.isWithinRound) this.#roundInterruptions.shift()?.()
+      if (this.#alive) this.#deferred.shift()!()
+    })
+  }
+
+  /** Calls `interrupt` between the halves of a round, unless the process dies first. */
+  interruptRound(interrupt: () => void): void {
+    this.#roundInterruptions.push(interrupt)
   }
 
   /** Resolves after `delayMs`, or never if the process dies first. */
