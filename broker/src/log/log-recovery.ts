@@ -13,7 +13,7 @@
  */
 
 import { dirname } from 'node:path'
-import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
+import { type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
 import {
   decodeEpochCheckpoint,
@@ -24,7 +24,6 @@ import {
   type LogCheckpoint,
   type SealedSegment,
 } from '@stratalog/proto/segment-files'
-import type { FileHandle } from '../storage/file-system.ts'
 import { removeIfExists } from '../storage/file-system.ts'
 import { type ScanEnd, scanBatches } from './batch-scan.ts'
 import { Checkpointer } from './checkpointer.ts'
@@ -37,11 +36,10 @@ import { LogSegmentCorruptError } from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
 import { type RecoveryInputs, readRecoveryInputs } from './recovery-inputs.ts'
 import { restoreRecoveryPoint } from './recovery-point-writer.ts'
+import { rewrite } from './rewrite.ts'
 import { Segment, scanStartAtBase } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
-/** Chunk size for rewriting scanned batches. */
-const REWRITE_BYTES = 1024 * 1024
 /**
  * If recovery scans more than this, it writes a checkpoint. Repeating such a scan at the next startup would take longer
  * than the checkpoint's syncs.
@@ -461,15 +459,4 @@ class Recovery {
 
 function liesBeyond({ segmentBaseOffset, position }: JournaledEnd, { baseOffset, sizeBytes }: Segment): boolean {
   return segmentBaseOffset === baseOffset ? position > sizeBytes : segmentBaseOffset > baseOffset
-}
-
-/** Writes the same bytes in place. */
-async function rewrite(file: FileHandle, from: number, to: number): Promise<void> {
-  const buffer = Buffer.allocUnsafe(Math.min(REWRITE_BYTES, to - from))
-  for (let at = from; at < to;) {
-    const readBytes = await file.read(buffer.subarray(0, Math.min(buffer.length, to - at)), at)
-    invariant(readBytes > 0, 'the scanned file has become shorter')
-    await file.write([buffer.subarray(0, readBytes)], at)
-    at += readBytes
-  }
 }

@@ -17,11 +17,13 @@ import {
   readJournalIndex,
   readRequiredJournal,
   resolveJournalEntries,
+  type ScanStart,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, nullIfMissing, removeIfExists, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
+import { rewrite } from '../rewrite.ts'
 import { dataFilesOf, JournalMarker, nullIfNoLog } from './journal-marker.ts'
 
 /** A log's entries in the journal. */
@@ -173,6 +175,26 @@ export async function findJournaledLog(
   }
   const segments = resolveJournalEntries(entries, scanBaseOffset, fileSizes)
   return segments.length === 0 ? null : { directory, token, scanBaseOffset, segments }
+}
+
+/**
+ * Stores a log's bytes from the scan start on as the page cache shows them. Durable when it resolves. If the kernel has
+ * already dropped pages that it could not write, the log's recovery finds corrupt batches below its flushed end.
+ */
+export async function storeFromPageCache(fileSystem: FileSystem, directory: string, scan: ScanStart): Promise<void> {
+  for (const name of await fileSystem.readDirectory(directory)) {
+    const parsed = parseSegmentFileName(name)
+    if (parsed?.kind !== 'log' || parsed.offset < scan.segmentBaseOffset) continue
+    const file = await fileSystem.open(join(directory, name))
+    try {
+      const [from, to] = [parsed.offset === scan.segmentBaseOffset ? scan.position : 0, await file.size()]
+      if (from < to) await rewrite(file, from, to)
+      await file.datasync()
+    } finally {
+      await file.close()
+    }
+  }
+  await fileSystem.syncDirectory(directory)
 }
 
 function* contiguousRuns(entries: readonly IndexedEntry[]): Generator<IndexedEntry[]> {

@@ -5,7 +5,7 @@ import { mapConcurrently } from '@stratalog/proto'
 import { hasLostToken, type JournalIndex, journaledEndOf, LOG_DIRECTORY } from '@stratalog/proto/segment-files'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { FileSystem } from '../../storage/file-system.ts'
-import { findJournaledLog, type JournalFile } from './journal-file.ts'
+import { findJournaledLog, type JournalFile, readLogCheckpoint, storeFromPageCache } from './journal-file.ts'
 import { dataFilesOf } from './journal-marker.ts'
 import { ReplaySpace } from './replay-space.ts'
 
@@ -39,6 +39,8 @@ export class JournalReplay {
   readonly #space: ReplaySpace
   /** The tokens whose entries must be replayed before their log opens. */
   readonly #unreplayed = new Set<string>()
+  /** Those of them whose log has failed in this process, and so still has its writes in the page cache. */
+  readonly #cached = new Set<string>()
   /** Null until it is needed. */
   #index: JournalIndex | null = null
 
@@ -66,6 +68,7 @@ export class JournalReplay {
   /** Marks the entries of a failed log for replay. */
   keep(token: string): void {
     this.#unreplayed.add(token)
+    this.#cached.add(token)
   }
 
   /**
@@ -91,6 +94,7 @@ export class JournalReplay {
     if (absent !== null) throw new Error(`the directory of ${absent} is missing from ${topicsDirectory}`)
     await this.#file.remove()
     this.#unreplayed.clear()
+    this.#cached.clear()
     this.#index = null
   }
 
@@ -98,6 +102,7 @@ export class JournalReplay {
   async replayLog(directory: string): Promise<JournaledEnd | null> {
     const { fileSystem, topicsDirectory } = this.#options
     this.#index ??= await this.#readIndex()
+    if (this.#index.isCorrupt) await this.#storeCachedWrites(directory)
     const log = await findJournaledLog(fileSystem, directory, this.#index, async () => {
       const files = dataFilesOf(fileSystem, dirname(topicsDirectory))
       if (await hasLostToken(files, basename(directory), this.#unreplayed))
@@ -111,6 +116,15 @@ export class JournalReplay {
     this.#unreplayed.delete(log.token)
     const { baseOffset, entries } = log.segments.at(-1)!
     return { segmentBaseOffset: baseOffset, position: journaledEndOf(entries) }
+  }
+
+  /** A failed log has acknowledged writes that no sync will store, and a corrupt journal may lack their entries. */
+  async #storeCachedWrites(directory: string): Promise<void> {
+    const { fileSystem } = this.#options
+    const checkpoint = this.#cached.size === 0 ? null : await readLogCheckpoint(fileSystem, directory)
+    if (checkpoint?.journalToken === undefined || !this.#cached.has(checkpoint.journalToken)) return
+    await storeFromPageCache(fileSystem, directory, checkpoint.scan)
+    this.#cached.delete(checkpoint.journalToken)
   }
 
   async #reportLoss(directory: string, reason: string): Promise<void> {

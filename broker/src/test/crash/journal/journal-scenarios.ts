@@ -286,6 +286,15 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.match(await recovered(disk, A), /second.*after the roll/s)
   },
 
+  async 'a log whose write-back fails while the journal is deleted keeps what it has acknowledged'() {
+    const [{ disk, journal }, a] = await startBusy({ capacityBytes: 64 * 4096 })
+    await write(a, 'acknowledged')
+    disk.removeDurably(JOURNAL_PATH)
+    disk.failWriteBack(() => true)
+    await journal.close()
+    assert.match(await recovered(disk, A), /acknowledged/)
+  },
+
   async 'a merge of segments survives a kill before each of its steps'() {
     const [{ disk }, a] = await startBusy()
     for (const key of ['x', 'y', 'z']) {
