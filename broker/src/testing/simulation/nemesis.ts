@@ -37,6 +37,14 @@ type BrokerFault =
   | 'failing-store'
   | 'skew'
 
+const JOURNAL_FAULT_MOMENTS = [
+  'running',
+  'before-failed-write-back',
+  'before-power-loss',
+  'after-power-loss',
+  'after-power-loss-of-all',
+] as const
+
 /** How long a broker stays down for the others to catch up with it, and how often that is checked, in ms. */
 const CATCH_UP_WAIT_MS = 5000
 const CATCH_UP_POLL_MS = 100
@@ -299,13 +307,14 @@ export class Nemesis {
     const { journalFaults } = broker
     const random = this.#random
     if (!broker.isHealthy() || this.#holdsIrreplaceableReplica(broker) || !journalFaults.isJournalInUse) return false
-    const moment = random.pick(['running', 'before-power-loss', 'after-power-loss', 'after-power-loss-of-all'])
+    const moment = random.pick(JOURNAL_FAULT_MOMENTS)
     const losePower = (): void => {
       broker.losePower()
       this.#startLater(broker, random.below(3000))
     }
     if (moment === 'after-power-loss') losePower()
     else if (moment === 'after-power-loss-of-all') this.#cutPowerToAll()
+    else if (moment === 'before-failed-write-back') broker.disk.hangThenFail(random.between(1, 1000))
     // The broker may not have noticed the fault by then.
     else if (moment === 'before-power-loss')
       this.#cluster.world.after(random.below(600), () => {

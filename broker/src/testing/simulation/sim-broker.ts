@@ -123,6 +123,7 @@ export class SimBroker implements CoreHost {
           this.core = core
           this.isRegistered = true
           this.hasEverStarted = true
+          this.journalFaults.expectLossRecorded()
           world.addTrace(this.id, () => 'has started')
         },
         (error: unknown) => {

@@ -85,7 +85,12 @@ export class JournalFaults {
       this.#incomplete.delete(group)
       this.#disk.journalCoverage.recoveredReplicas++
     }
-    if (this.#destroyed === null || this.#isReliedOn(this.#destroyed)) return
+    if (this.#destroyed !== null && !this.#isReliedOn(this.#destroyed)) this.expectLossRecorded()
+  }
+
+  /** From now on, only replicas that the broker has marked may lack batches. Call it when the broker has started. */
+  expectLossRecorded(): void {
+    if (this.#destroyed === null) return
     this.#destroyed = null
     for (const [group, generation] of this.#generations) {
       // A replica without the mark claims to be complete, and is checked as such.
