@@ -7,6 +7,7 @@
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { CLOCK_MUTANTS } from './clock-mutants.ts'
 import { INTENT_MUTANTS } from './intent-mutants.ts'
+import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { KEY_MUTANTS } from './key-mutants.ts'
 import { MOVE_MUTANTS } from './move-mutants.ts'
 import { defineMutant, type Mutant } from './mutant.ts'
@@ -421,6 +422,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     MANY_GROUPS,
   ),
+  ...JOURNAL_MUTANTS,
   ...TRANSACTION_MUTANTS,
   ...MOVE_MUTANTS,
   ...REPAIR_MUTANTS,
@@ -437,6 +439,8 @@ export const MUTANTS: readonly Mutant[] = [
 /** Mutants that are caught within seconds, for CI. */
 export const QUICK_MUTANTS: readonly string[] = [
   'accepts-before-the-sync',
+  'accepts-before-the-frame-is-durable',
+  'truncation-keeps-its-journal-token',
   'hard-state-not-synced',
   'acknowledges-what-is-only-written',
   'dedupe-state-not-followed',
