@@ -26,7 +26,12 @@ export type LongPart = TestPart | SimulatorPart
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
   { name: 'move-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--moves'] },
-  { name: 'lost-journal-simulation', seedCount: 500, program: 'bench/src/verify/sim/main.ts', args: ['--lost-journals'] },
+  {
+    name: 'lost-journal-simulation',
+    seedCount: 500,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--lost-journals'],
+  },
   { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'recovery-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--disasters'] },
   { name: 'tiering-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--tiering'] },

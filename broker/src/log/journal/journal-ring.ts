@@ -93,7 +93,10 @@ export class JournalRing implements RoundFrame {
     this.#isWriteDue = this.#inFlight !== null
     if (this.#isWriteDue || this.#isStopped) return
     const { entries, sizeBytes } = this.#takeFrame()
-    if (sizeBytes === 0) return this.#rejectQueued()
+    if (sizeBytes === 0) {
+      this.#rejectQueued()
+      return
+    }
     this.#assertWritable(sizeBytes)
     this.#inFlight = this.#writeFrame(entries, sizeBytes)
   }

@@ -237,7 +237,8 @@ export class Healing {
     const openGroups = this.#openGroups()
     for (const [broker, groups] of openGroups) {
       const recovering = broker.journalFaults.recoveringGroups().find((group) => groups.has(group))
-      if (recovering !== undefined) return `${recovering} on broker ${broker.id} has not recovered from its lost journal`
+      if (recovering !== undefined)
+        return `${recovering} on broker ${broker.id} has not recovered from its lost journal`
       for (const group of broker.corruptGroups) {
         const difference =
           this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#replicaDifference(group, openGroups)

@@ -91,7 +91,13 @@ export class SimBroker implements CoreHost {
     this.site = options.sites && siteOf(options.sites, id)
     this.cluster = cluster
     this.observer = observer
-    this.disk = new SimDisk(world, world.random(1000 + id), world.random(2000 + id), options.disk, cluster.journalCoverage)
+    this.disk = new SimDisk(
+      world,
+      world.random(1000 + id),
+      world.random(2000 + id),
+      options.disk,
+      cluster.journalCoverage,
+    )
     this.clock = new HostClock(world)
     this.#flippedBits = new FlippedBits(this.disk)
     this.journalFaults = new JournalFaults(this.disk, this.#generations)

@@ -150,7 +150,7 @@ export class JournalImage {
 /** @param known these are not decoded again unless their checksum was overwritten. */
 function readFrames(bytes: Buffer, id: string, known: ReadonlyMap<number, Frame>): Map<number, Frame> {
   const frames = new Map<number, Frame>()
-  for (let position = JOURNAL_BLOCK_BYTES; position + JOURNAL_BLOCK_BYTES <= bytes.length; ) {
+  for (let position = JOURNAL_BLOCK_BYTES; position + JOURNAL_BLOCK_BYTES <= bytes.length;) {
     const earlier = known.get(position)
     const frame = earlier?.checksum === bytes.readUInt32BE(position) ? earlier : readFrame(bytes, position, id)
     if (frame !== null) frames.set(position, frame)
