@@ -37,7 +37,9 @@ class Brokers {
   }
 
   successorsOf(id: number): number[] {
-    return [...this.disks.keys()].filter((each) => each !== id && this.disks[id]!.assessment.suitsAsSuccessor(each))
+    return [...this.disks.keys()].filter(
+      (each) => each !== id && this.disks[id]!.assessment.conditionOfPeer(each) === 'good',
+    )
   }
 
   #tick(id: number): void {
@@ -54,7 +56,7 @@ class Brokers {
     }
     for (const [peerId, peer] of asksPeers ? this.disks.entries() : []) {
       if (peerId === id) continue
-      peer.assessment.onPeerRequest(id, assessment.fault !== null)
+      peer.assessment.onPeerRequest(id, assessment.condition)
       assessment.onPeerReading(peerId, this.oldIds.has(peerId) ? ASSUMED_READING : peer.assessment.reading)
     }
   }
@@ -100,6 +102,17 @@ test('disks that hang together have a fault after ten seconds, and none is a suc
   for (let count = 0; count < 120; count++)
     if (brokers.run(DISK_TICK_MS)[0] !== null) assert.deepEqual(brokers.successorsOf(0), [])
   assert.deepEqual(brokers.run(0), ['hung', 'hung', 'hung'])
+})
+
+test('a disk that hangs tells a slow one from a good one', () => {
+  const brokers = new Brokers(2, 500, 2)
+  assert.deepEqual(brokers.run(5000), [null, 'slow', null])
+  brokers.disks[0]!.syncMs = HANGS
+  assert.equal(brokers.run(3000)[0], 'hung')
+  assert.deepEqual(
+    [1, 2].map((id) => brokers.disks[0]!.assessment.conditionOfPeer(id)),
+    ['poor', 'good'],
+  )
 })
 
 test('one file that hangs is a fault, although the probes succeed', () => {

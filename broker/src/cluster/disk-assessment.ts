@@ -8,6 +8,7 @@
  * those of the logs' syncs. A healthy disk is never probed. A slow disk has a fault only if most peers are much faster,
  * so a load that saturates all disks moves no leadership. Time advances by ticks; see storage/disk-watch.ts.
  */
+import type { DiskCondition } from '../replication/raft-group-types.ts'
 import type { DiskActivity } from '../storage/disk-watch.ts'
 
 export const DISK_FAULT_KINDS = ['slow', 'hung', 'failing', 'recovering'] as const
@@ -72,11 +73,16 @@ export class DiskAssessment {
   #oldestOperationMs = 0
   #errors: { sinceMs: number; readonly lastMs: number; readonly message: string } | null = null
   readonly #readings = new Map<number, DiskReading & { readonly atMs: number }>()
-  /** When each peer last reported a fault. */
-  readonly #peerFaultsMs = new Map<number, number>()
+  /** The last notice of each peer that has a fault. */
+  readonly #peerFaults = new Map<number, { readonly condition: DiskCondition; readonly atMs: number }>()
 
   get fault(): DiskFault | null {
     return this.#fault
+  }
+
+  get condition(): DiskCondition {
+    if (this.#fault === null) return 'good'
+    return blocksWrites(this.#fault) ? 'blocked' : 'poor'
   }
 
   get reading(): DiskReading {
@@ -124,10 +130,10 @@ export class DiskAssessment {
   }
 
   /** Called when a peer asks for {@link reading}. */
-  onPeerRequest(brokerId: number, hasFault: boolean): void {
+  onPeerRequest(brokerId: number, condition: DiskCondition): void {
     this.#probesUntilMs = this.#nowMs + PROBING_MS
-    if (hasFault) this.#peerFaultsMs.set(brokerId, this.#nowMs)
-    else this.#peerFaultsMs.delete(brokerId)
+    if (condition === 'good') this.#peerFaults.delete(brokerId)
+    else this.#peerFaults.set(brokerId, { condition, atMs: this.#nowMs })
   }
 
   onPeerReading(brokerId: number, reading: DiskReading): void {
@@ -135,17 +141,17 @@ export class DiskAssessment {
   }
 
   peerHasFault(brokerId: number): boolean {
-    return this.#peerFaultsMs.has(brokerId)
+    return this.#peerFaults.has(brokerId)
   }
 
-  /** Whether a peer may take over a leadership from this broker. */
-  suitsAsSuccessor(brokerId: number): boolean {
-    if (this.peerHasFault(brokerId)) return false
-    if (this.#fault === null) return true
+  conditionOfPeer(brokerId: number): DiskCondition {
+    const reported = this.#peerFaults.get(brokerId)?.condition ?? 'good'
+    if (this.#fault === null || reported === 'blocked') return reported
     // Disks that fail together are noticed a moment apart, so the absence of a notice proves nothing.
     const reading = this.#readings.get(brokerId)
-    if (reading === undefined || reading.latencyMs === null || reading.hasErrors) return false
-    return reading.latencyMs < SLOW_MS || this.#isMuchFaster(reading)
+    if (reading === undefined || reading.latencyMs === null || reading.hasErrors) return 'blocked'
+    if (reading.latencyMs >= STALLED_MS) return 'blocked'
+    return reading.latencyMs < SLOW_MS || this.#isMuchFaster(reading) ? reported : 'poor'
   }
 
   get #probeAgeMs(): number {
@@ -174,8 +180,8 @@ export class DiskAssessment {
   #expire(): void {
     const validFromMs = this.#nowMs - REPORT_VALID_MS
     if (this.#errors !== null && this.#nowMs - this.#errors.lastMs > ERROR_GAP_MS) this.#errors = null
-    for (const [brokerId, { atMs }] of this.#readings) if (atMs < validFromMs) this.#readings.delete(brokerId)
-    for (const [brokerId, atMs] of this.#peerFaultsMs) if (atMs < validFromMs) this.#peerFaultsMs.delete(brokerId)
+    for (const reports of [this.#readings, this.#peerFaults])
+      for (const [brokerId, { atMs }] of reports) if (atMs < validFromMs) reports.delete(brokerId)
   }
 
   #updateFault(): void {

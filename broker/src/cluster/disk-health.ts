@@ -8,7 +8,7 @@
 import { join } from 'node:path'
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import { isUnknownRequest } from '../peer/peer-requests.ts'
-import type { DiskFaults } from '../replication/raft-group-types.ts'
+import type { DiskCondition, DiskConditions } from '../replication/raft-group-types.ts'
 import type { DiskWatch } from '../storage/disk-watch.ts'
 import { shortageOf } from '../storage/file-system.ts'
 import type { ClusterDiskSpace, ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
@@ -32,7 +32,7 @@ export function describeDiskFault({ directory, detail }: ReportedDiskFault): str
   return `its disk at ${directory} has a fault: ${detail}`
 }
 
-export class DiskHealth implements DiskFaults {
+export class DiskHealth implements DiskConditions {
   readonly #options: DiskHealthOptions
   readonly #assessment = new DiskAssessment()
   /** When the fault began, in ms since 1970; null without one. */
@@ -40,8 +40,8 @@ export class DiskHealth implements DiskFaults {
 
   constructor(options: DiskHealthOptions) {
     this.#options = options
-    options.requests.serve(DISK_CHECK, ({ hasFault }, { brokerId }) => {
-      this.#assessment.onPeerRequest(brokerId, hasFault)
+    options.requests.serve(DISK_CHECK, ({ condition }, { brokerId }) => {
+      this.#assessment.onPeerRequest(brokerId, condition)
       return this.#assessment.reading
     })
   }
@@ -69,8 +69,9 @@ export class DiskHealth implements DiskFaults {
     return brokerId === this.#options.brokerId ? assessment.fault !== null : assessment.peerHasFault(brokerId)
   }
 
-  rulesOut(brokerId: number): boolean {
-    return brokerId === this.#options.brokerId ? this.hasFault(brokerId) : !this.#assessment.suitsAsSuccessor(brokerId)
+  conditionOf(brokerId: number): DiskCondition {
+    const assessment = this.#assessment
+    return brokerId === this.#options.brokerId ? assessment.condition : assessment.conditionOfPeer(brokerId)
   }
 
   #tick(): void {
@@ -120,7 +121,7 @@ export class DiskHealth implements DiskFaults {
 
   #askPeers(): void {
     const { brokerId, brokerIds, peers, requests } = this.#options
-    const request = { hasFault: this.hasFault(brokerId) }
+    const request = { condition: this.#assessment.condition }
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
       requests.send(id, DISK_CHECK, request).then(

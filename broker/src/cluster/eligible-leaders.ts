@@ -5,15 +5,21 @@ import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 
 /**
- * The live, caught-up voters on working disks. There are none if an election would need the vote of a broker with a
- * disk fault: it may never store that vote, and the partition would lose the leader that still serves its reads.
+ * The live, caught-up voters that could take over from the leader on broker `leaderId`.
+ *
+ * Their disks are good, or else better than the leader's. There are none if an election would need the vote of a disk
+ * that is blocked, or is as poor as the leader's: the vote may never come, and the partition would lose the leader that
+ * still serves its reads.
  */
-export function eligibleLeaders(states: readonly ReplicaState[]): ReplicaState[] {
+export function eligibleLeaders(states: readonly ReplicaState[], leaderId: number): ReplicaState[] {
   const voters = states.filter(({ role }) => role === 'voter')
   const live = voters.filter(({ isLive }) => isLive)
-  const working = live.filter(({ hasDiskFault }) => hasDiskFault !== true)
-  if (working.length < live.length && 2 * working.length <= voters.length) return []
-  return working.filter(({ isCaughtUp }) => isCaughtUp)
+  const leaderDisk = states.find(({ nodeId }) => brokerOfNode(nodeId) === leaderId)?.disk ?? 'good'
+  const voting = live.filter(({ disk = 'good' }) => disk === 'good' || (disk === 'poor' && leaderDisk !== 'poor'))
+  if (voting.length < live.length && 2 * voting.length <= voters.length) return []
+  const caughtUp = voting.filter(({ isCaughtUp }) => isCaughtUp)
+  const onGoodDisks = caughtUp.filter(({ disk = 'good' }) => disk === 'good')
+  return onGoodDisks.length === 0 && leaderDisk === 'blocked' ? caughtUp : onGoodDisks
 }
 
 /** The eligible replica with the longest log; null when there is none, or this broker does not lead. */
@@ -22,7 +28,7 @@ export function bestSuccessor(
   brokerId: number,
   mayLead: (brokerId: number) => boolean,
 ): NodeId | null {
-  const eligible = eligibleLeaders(partition.replicaStates())
+  const eligible = eligibleLeaders(partition.replicaStates(), brokerId)
     .filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId && mayLead(brokerOfNode(nodeId)))
     .sort((a, b) => b.matchOffset - a.matchOffset)
   return eligible[0]?.nodeId ?? null

@@ -88,15 +88,15 @@ export class LeaderBalancer {
     const isUrgent = hasDiskFault(brokerId)
     // A drained broker that can store its writes is better than one that cannot.
     const mayLead = (id: number): boolean =>
-      (isUrgent || !isDrainedOrDecommissioning(currentImage, id)) && acceptsRecords(id) && !hasDiskFault(id)
+      (isUrgent || !isDrainedOrDecommissioning(currentImage, id)) && acceptsRecords(id)
     if (![...currentImage.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
     let startedCount = 0
     for (const partition of this.#ledPartitions()) {
       const partitionImage = partitionImageOf(currentImage, partition)
       const preferred = partitionImage?.replicas[0]?.brokerId
       if (partitionImage === null || preferred === undefined) continue
-      if (preferred === brokerId && mayLead(brokerId) && !hasExpiredCertificate(brokerId)) continue
-      const candidates = successorsOf(partitionImage, partition.replicaStates()).filter(
+      if (preferred === brokerId && !isUrgent && mayLead(brokerId) && !hasExpiredCertificate(brokerId)) continue
+      const candidates = successorsOf(partitionImage, partition.replicaStates(), brokerId).filter(
         (node) => brokerOfNode(node) !== brokerId && mayLead(brokerOfNode(node)),
       )
       const undrained = candidates.filter((node) => !isDrainedOrDecommissioning(currentImage, brokerOfNode(node)))
@@ -111,8 +111,12 @@ export class LeaderBalancer {
  * The replicas that could take over, in order of preference. Those that a move removes come last, and only while it
  * waits for a new replica: afterwards they would hand leadership back, and the move would never end.
  */
-function successorsOf({ replicas, target }: PartitionImage, states: readonly ReplicaState[]): number[] {
-  const eligible = eligibleLeaders(states).map(({ nodeId }) => nodeId)
+function successorsOf(
+  { replicas, target }: PartitionImage,
+  states: readonly ReplicaState[],
+  leaderId: number,
+): number[] {
+  const eligible = eligibleLeaders(states, leaderId).map(({ nodeId }) => nodeId)
   const wanted = (target ?? replicas).map(nodeOfReplica)
   const staying = wanted.filter((node) => eligible.includes(node))
   const isCopying = states.some(({ nodeId, role, isCaughtUp, isStandby }) => {

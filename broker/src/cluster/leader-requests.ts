@@ -92,7 +92,7 @@ export class LeaderRequests {
     const replicaStates = replica.replicaStates()
     const findOnBroker = (id: number | null | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
       states.find(({ nodeId }) => brokerOfNode(nodeId) === id)
-    const eligible = eligibleLeaders(replicaStates).filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
+    const eligible = eligibleLeaders(replicaStates, brokerId).filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
     const preferredBrokerId = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]
       ?.brokerId
     const chosen =
@@ -144,6 +144,6 @@ function ineligibilityReason(state: ReplicaState | undefined): string {
   if (state === undefined) return 'it holds no replica'
   if (state.role !== 'voter') return 'its replica is still catching up'
   if (!state.isLive) return 'it does not respond'
-  if (state.hasDiskFault === true) return 'its disk is slow or failing'
+  if ((state.disk ?? 'good') !== 'good') return 'its disk is slow or failing'
   return state.isCaughtUp ? 'too few replicas with working disks could elect it' : 'its replica is behind'
 }

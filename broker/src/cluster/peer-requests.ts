@@ -13,6 +13,7 @@ import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { PeerRoute } from '../peer/peer-network.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
+import type { DiskCondition } from '../replication/raft-group-types.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { DISK_SPACE_LEVELS, type DiskSpaceLevel } from '../storage/disk-space.ts'
 import type {
@@ -300,11 +301,11 @@ export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel
   response: jsonBody(nothing),
 }
 
-/** Tells whether the sender's disk has a fault, and has the receiver probe its own; see disk-assessment.ts. */
-export const DISK_CHECK: PeerRequestType<{ readonly hasFault: boolean }, DiskReading> = {
+/** Reports the condition of the sender's disk, and has the receiver probe its own; see disk-assessment.ts. */
+export const DISK_CHECK: PeerRequestType<{ readonly condition: DiskCondition }, DiskReading> = {
   kind: 'disk-check',
   timeoutMs: 2000,
-  request: jsonBody(v.object({ hasFault: flag })),
+  request: jsonBody(v.object({ condition: v.union(v.literal('good'), v.literal('poor'), v.literal('blocked')) })),
   response: jsonBody(v.object({ latencyMs: number.nullable(), hasErrors: flag })),
 }
 

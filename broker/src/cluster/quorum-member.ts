@@ -456,15 +456,15 @@ export class QuorumMember {
    */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
-    const { hasExpiredCertificate, hasDiskFault } = this.#options
-    const isUrgent = hasDiskFault(brokerId)
+    const { hasExpiredCertificate, hasDiskFault, hasDiskSpace = () => true } = this.#options
+    const isUrgent = hasDiskFault(brokerId) || this.partition.describe().diskFull
     const mustTransfer = isUrgent || isDrainedOrDecommissioning(this.image, brokerId) || this.#storeError() !== null
     if (!mustTransfer && !hasExpiredCertificate(brokerId)) return
     const mayLead = (id: number): boolean =>
       !isDrainedOrDecommissioning(this.image, id) && (mustTransfer || !hasExpiredCertificate(id))
     const successor =
-      bestSuccessor(this.partition, brokerId, mayLead) ??
-      (isUrgent ? bestSuccessor(this.partition, brokerId, () => true) : null)
+      bestSuccessor(this.partition, brokerId, (id) => mayLead(id) && (!isUrgent || hasDiskSpace(id))) ??
+      (isUrgent ? bestSuccessor(this.partition, brokerId, hasDiskSpace) : null)
     if (successor !== null) this.partition.transferLeadership(successor)
   }
 

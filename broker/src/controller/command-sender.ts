@@ -43,6 +43,10 @@ const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
   'OVERLOADED',
 ])
 
+/** Errors of the active controller's disk. It hands over its leadership within {@link HANDOVER_MS}, if it can. */
+const DISK_ERRORS: ReadonlySet<string> = new Set(['DISK_FULL', 'STORAGE_ERROR'])
+const HANDOVER_MS = 5000
+
 export class CommandSender {
   readonly #options: CommandSenderOptions
   readonly #activeController: ActiveController
@@ -106,7 +110,8 @@ export class CommandSender {
 
   async #sendWithRetries(command: PendingCommand): Promise<ControllerResponse> {
     const { clock, metadataLog, random } = this.#options
-    const deadlineMs = clock.monotonicMs() + command.timeoutMs
+    const startMs = clock.monotonicMs()
+    const deadlineMs = startMs + command.timeoutMs
     const topic = command.validateOnly ? null : topicOf(command.command)
     for (let attempt = 1; ; attempt++) {
       const backoffMs = exponentialDelayMs(attempt, BACKOFF)
@@ -118,7 +123,9 @@ export class CommandSender {
         await this.#waitUntilApplied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
         return response
       } catch (error) {
-        if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
+        if (!isStratalogError(error) || this.#closed) throw error
+        const mayHandOver = metadataLog.image.controllers.length > 1 && clock.monotonicMs() < startMs + HANDOVER_MS
+        if (!RETRIABLE_ERRORS.has(error.code) && !(mayHandOver && DISK_ERRORS.has(error.code))) throw error
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
         // Clients take this code for a lost response, and repeat the change with its id on another broker.
         if (this.#diskBlockage !== null) throw this.#blockedError('NETWORK_EXCEPTION')

@@ -76,7 +76,7 @@ export class CampaignPolicy {
   }
 
   get #hasDiskFault(): boolean {
-    return this.#context.diskFaults.rulesOut(brokerOfNode(this.#node.id))
+    return this.#context.disks.conditionOf(brokerOfNode(this.#node.id)) !== 'good'
   }
 
   /**

@@ -4,7 +4,7 @@ import type { Offset } from '@stratalog/proto'
 import { type ConfChange, changeMembership, isVoter, type NodeId, type Position, type RawNode } from 'raft-ts'
 import { planMembership } from './membership-plan.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
-import type { DiskFaults } from './raft-group-types.ts'
+import type { DiskCondition, DiskConditions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt } from './raft-ids.ts'
 
 /** The state of a member, as its leader sees it. */
@@ -19,8 +19,8 @@ export interface ReplicaState {
   readonly isCaughtUp: boolean
   /** Whether it is a learner in another site. */
   readonly isStandby?: boolean
-  /** Whether its broker's disk rules it out as a leader; see {@link DiskFaults.rulesOut}. */
-  readonly hasDiskFault?: boolean
+  /** See {@link DiskConditions.conditionOf}. Default `good`. */
+  readonly disk?: DiskCondition
 }
 
 /** Progress of a membership change. At `unapproved`, only the approval of new voters is missing. */
@@ -37,12 +37,12 @@ export class GroupMembers {
   standbys: Standbys | null = null
   readonly #node: RawNode<Buffer>
   readonly #liveness: ReplicaLiveness
-  readonly #diskFaults: DiskFaults
+  readonly #disks: DiskConditions
 
-  constructor(node: RawNode<Buffer>, liveness: ReplicaLiveness, diskFaults: DiskFaults) {
+  constructor(node: RawNode<Buffer>, liveness: ReplicaLiveness, disks: DiskConditions) {
     this.#node = node
     this.#liveness = liveness
-    this.#diskFaults = diskFaults
+    this.#disks = disks
   }
 
   /** All members except this node. */
@@ -65,7 +65,8 @@ export class GroupMembers {
       const isCaughtUp = id === this.#node.id || (isLive && match >= caughtUpFrom)
       const role = learner ? 'learner' : 'voter'
       const progress: ReplicaState = { nodeId: id, role, matchOffset: endOffsetAt(match), isLive, isCaughtUp }
-      const state = this.#hasDiskFault(id) ? { ...progress, hasDiskFault: true } : progress
+      const disk = this.#disks.conditionOf(brokerOfNode(id))
+      const state = disk === 'good' ? progress : { ...progress, disk }
       return this.standbys?.applyTo(state) ?? state
     })
   }
@@ -124,7 +125,7 @@ export class GroupMembers {
   }
 
   #hasDiskFault(id: NodeId): boolean {
-    return this.#diskFaults.rulesOut(brokerOfNode(id))
+    return this.#disks.conditionOf(brokerOfNode(id)) !== 'good'
   }
 }
 

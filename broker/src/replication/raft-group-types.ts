@@ -57,13 +57,16 @@ export interface RaftGroupListener {
   onFailed(error: unknown): void
 }
 
+/** A `poor` disk is slow, or has had a fault a moment ago. A `blocked` one stores nothing, not even a vote. */
+export type DiskCondition = 'good' | 'poor' | 'blocked'
+
 /** Tells which brokers should not lead because of their disks; see cluster/disk-health.ts. */
-export interface DiskFaults {
+export interface DiskConditions {
   /**
-   * Whether a broker, which may be this one, has a disk fault. While this broker has one, it is also true for each
-   * broker whose disk is not known to be better.
+   * The condition of the disk of a broker, which may be this one. While this broker's disk has a fault, another one
+   * counts as `blocked` until it is known to work.
    */
-  rulesOut(brokerId: number): boolean
+  conditionOf(brokerId: number): DiskCondition
 }
 
 /** State shared by all Raft groups of a broker. */
@@ -83,7 +86,7 @@ export interface RaftGroupContext {
    * the metadata log, get AMPLE_DISK_SPACE, which always reports that there is space.
    */
   readonly diskSpace: ReplicaDiskSpace
-  readonly diskFaults: DiskFaults
+  readonly disks: DiskConditions
   /** Limits the bytes that wait for the disk, apart from those whose producers still wait. */
   readonly persistBacklog: PersistBacklog
   /** Whether a leader reports entries as committed that a majority has persisted before it has. */

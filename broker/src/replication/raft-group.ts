@@ -135,7 +135,7 @@ export class RaftGroup
     })
     this.#softState = { role: 'follower', leaderId: null, term: this.#node.term }
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
-    this.#members = new GroupMembers(this.#node, this.#liveness, context.diskFaults)
+    this.#members = new GroupMembers(this.#node, this.#liveness, context.disks)
     this.#lostLogDetector = new LostLogDetector(ticks.clock)
     this.#diskSpaceGate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
     this.#campaignPolicy = new CampaignPolicy(this, this.#node, this.#members, context)

@@ -94,7 +94,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     diskSpace,
     transport: network,
     random,
-    diskFaults: resources.diskHealth,
+    disks: resources.diskHealth,
     persistBacklog: new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
     acknowledgesAheadOfDisk: true,
     producerBudget: new ProducerBudget(memoryShare('producers', memoryLimitBytes), clock),

@@ -415,7 +415,7 @@ export class ReplicaSet {
       transport: { send },
       remoteBrokers: () => remoteIds,
       random: this.random,
-      diskFaults: { rulesOut: (brokerId) => this.diskFaultIds.has(brokerId) },
+      disks: { conditionOf: (brokerId) => (this.diskFaultIds.has(brokerId) ? 'poor' : 'good') },
       acknowledgesAheadOfDisk: this.#options.acknowledgesAheadOfDisk ?? true,
       persistBacklog: new PersistBacklog(this.#options.persistBacklogBytesMax ?? Number.POSITIVE_INFINITY),
       catchUpThrottle: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
