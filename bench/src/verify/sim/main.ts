@@ -9,6 +9,7 @@
  * - `--transactions`: six more clients write transactions, three of them to a compacted topic. Each is its own
  *   coordinator; some give up, and some repeat batches and markers late.
  * - `--hanging-disks`: a third of the faults are disks that hang, then fail.
+ * - `--disk-outages`: after five seconds of faults, every seed has a disk that hangs, crawls or refuses writes.
  * - `--lost-journals`: half of the faults delete or corrupt the journal of one broker, while it runs or after a power
  *   loss.
  * - `--moves`: on five or six brokers, half of the faults start a move, cut brokers off from the controllers at one of
@@ -50,6 +51,7 @@ import {
   powerLossSimulator,
   withConvergence,
   withDisasters,
+  withDiskOutages,
   withHangingDisks,
   withInterruptedMoves,
   withKeys,
@@ -70,6 +72,7 @@ const OPTIONS = {
   partitions: { type: 'string' },
   transactions: { type: 'boolean' },
   'hanging-disks': { type: 'boolean' },
+  'disk-outages': { type: 'boolean' },
   'lost-journals': { type: 'boolean' },
   repairs: { type: 'boolean' },
   moves: { type: 'boolean' },
@@ -142,7 +145,8 @@ const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const withWorkload = values.schemas ? withSchemas(keyed) : keyed
   const tiered = values.tiering ? withTiering(withWorkload) : withWorkload
   const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
-  const withJournals = values['lost-journals'] ? withLostJournals(withDisks) : withDisks
+  const withOutages = values['disk-outages'] ? withDiskOutages(withDisks) : withDisks
+  const withJournals = values['lost-journals'] ? withLostJournals(withOutages) : withOutages
   const withFlips = values.repairs ? withRepairs(withJournals) : withJournals
   const restored = values.rollbacks ? withRollbacks(withFlips) : withFlips
   const simulator = values.disasters ? withDisasters(restored) : restored

@@ -7,6 +7,7 @@ import {
   powerLossSimulator,
   withConvergence,
   withDisasters,
+  withDiskOutages,
   withHangingDisks,
   withInterruptedMoves,
   withKeys,
@@ -24,6 +25,7 @@ import {
 const SIMULATORS = {
   drawn: brokerSimulator,
   everyFault: everyFaultSimulator,
+  diskOutages: withDiskOutages(brokerSimulator),
   hangingDisks: withHangingDisks(brokerSimulator),
   lostJournals: withLostJournals(brokerSimulator),
   powerLosses: powerLossSimulator,

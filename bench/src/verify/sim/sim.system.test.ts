@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
+import { BROKER_FAULT_KINDS, DISK_OUTAGE_KINDS } from '@stratalog/broker/simulation'
 import { fixedSeeds, testSeedRange } from '@stratalog/test-support'
 import { assertSeeds } from './assert-seeds.ts'
 import { EVERY_FAULT_SEED_COUNT } from './simulator.ts'
@@ -51,6 +51,15 @@ test('journals wrap, fill, span rolls and are replayed, and replicas that lose t
   const counts = reports.flatMap(({ journal }) => Object.entries(journal!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
   assert.deepEqual(missing, [], 'states that never occur')
+})
+
+test('one disk that hangs, crawls or refuses writes stops nothing, and equally slow ones move nothing', async () => {
+  const reports = await assertSeeds({ seeds: fixedSeeds(DISK_OUTAGE_KINDS.length), faults: 'diskOutages' })
+  assert.deepEqual(new Set(reports.map(({ diskOutage }) => diskOutage?.kind)), new Set(DISK_OUTAGE_KINDS))
+  assert.ok(
+    reports.some(({ diskOutage }) => diskOutage!.shortLeaderCount > 0),
+    'no leader has restarted with less than it had acknowledged',
+  )
 })
 
 test('transactions are atomic under all broker faults', async () => {

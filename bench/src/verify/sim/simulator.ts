@@ -8,6 +8,7 @@ import {
   type BrokerSimOptions,
   type BrokerSimReport,
   BUCKET_FAULT_KINDS,
+  DISK_OUTAGE_KINDS,
   drawBrokerOptions,
   drawIntentOptions,
   drawJournalOptions,
@@ -87,6 +88,7 @@ export const DRAWN_PARTITIONS_MAX = 6
  */
 const FAULT_PHASE_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
+const FAULT_PHASE_MS_BEFORE_OUTAGE = 5000
 
 /**
  * Runs the same seeds with `partitionCount` partitions. The partitions that this adds to the seed's random
@@ -121,6 +123,16 @@ export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
     const hangs = Array.from({ length: Math.ceil(otherFaults.length / 2) || 1 }, () => 'hanging-disk' as const)
     return { ...options, faults: [...otherFaults, ...hangs], partitionsPerTopic: 3 }
   })
+}
+
+/** Runs the same seeds, but each has few faults and then an outage of a disk. Consecutive seeds cover every kind. */
+export function withDiskOutages(simulator: BrokerSimulator): BrokerSimulator {
+  return withChangedOptions(simulator, '--disk-outages', (options) => ({
+    ...options,
+    diskOutage: DISK_OUTAGE_KINDS[options.seed % DISK_OUTAGE_KINDS.length],
+    partitionsPerTopic: 3,
+    faultyMs: FAULT_PHASE_MS_BEFORE_OUTAGE,
+  }))
 }
 
 const JOURNAL_FAULTS: readonly BrokerFaultKind[] = ['deleted-journal', 'corrupt-journal']

@@ -1,6 +1,6 @@
 /**
  * The second phase of a simulation run: all faults end, and the cluster must recover. It must then keep working without
- * one of its brokers.
+ * one of its brokers, and in some runs with one bad disk.
  *
  * The cluster has recovered when every partition has a serving leader, everything produced is acknowledged, moves and
  * drains are complete, all replicas are equal, consumers have read to the end, and all brokers have the same metadata.
@@ -8,6 +8,7 @@
  */
 
 import type { Clients } from './clients.ts'
+import { DiskOutage } from './disk-outage.ts'
 import type { IntentRun } from './intent/intent-run.ts'
 import { groupOf, type Observer } from './observer.ts'
 import type { Operator } from './operator.ts'
@@ -69,12 +70,25 @@ export class Healing {
     const tolerance = world.violation === null ? await intent?.checkAtRest() : null
     if (world.violation === null)
       await this.#loseBrokers(tolerance ? intent!.victims(tolerance) : [this.#busiestBroker()])
-    await this.#runUntilResolved(
-      () => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem() ?? this.#inFlightProblem(),
-    )
+    await this.#runUntilAtRest()
     const tookMs = world.now - fromMs
+    if (world.violation === null && sites === null && intent === null) await this.#checkDiskOutage()
     if (world.violation === null) this.#checkFinalState()
     return tookMs
+  }
+
+  #runUntilAtRest(): Promise<void> {
+    return this.#runUntilResolved(
+      () => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem() ?? this.#inFlightProblem(),
+    )
+  }
+
+  async #checkDiskOutage(): Promise<void> {
+    const cluster = this.#cluster
+    const { diskOutage } = cluster.options
+    if (diskOutage === undefined) return
+    cluster.diskOutageCoverage = await new DiskOutage(cluster, this.#clients, diskOutage).run()
+    await this.#runUntilAtRest()
   }
 
   async #checkSites(sites: SiteRun): Promise<void> {

@@ -7,6 +7,7 @@
 
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/cluster-reconciler.ts'
+import { type DiskOutageKind, drawDiskOutage } from './disk-outage.ts'
 import type { IntentSimOptions } from './intent/intent-options.ts'
 import { drawHasJournal, drawJournalOptions, type JournalSimOptions } from './journal/journal-options.ts'
 import type { KeySimOptions } from './keys/key-options.ts'
@@ -112,6 +113,8 @@ export interface BrokerSimOptions {
   readonly faults: readonly BrokerFaultKind[]
   /** Mean time between faults, ms. */
   readonly faultEveryMs: number
+  /** The outage of a disk after the cluster has healed. It does not apply with `sites` or `intent`. Default: none. */
+  readonly diskOutage?: DiskOutageKind | undefined
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
   /** Whether it ends with older disks: of all brokers with `tiering` (tiering/rollback.ts), or of the active site. */
@@ -174,6 +177,7 @@ export function drawBrokerOptions(seed: number, hasJournal: boolean = drawHasJou
     },
     faults: drawFaults(random, new Random(seed, 103), hasJournal),
     faultEveryMs: random.pick([1000, 2000, 4000]),
+    diskOutage: drawDiskOutage(seed),
     ...(hasJournal && { journal: drawJournalOptions(seed) }),
   }
 }

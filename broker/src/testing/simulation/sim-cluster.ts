@@ -1,5 +1,6 @@
 /** A simulated cluster: its brokers, the network between them, and the ids of its deleted topics. */
 import type { Random } from 'raft-ts/testing'
+import type { DiskOutageCoverage } from './disk-outage.ts'
 import { emptyJournalCoverage, type JournalCoverage } from './journal/journal-options.ts'
 import type { SimIndexStorage } from './keys/sim-index-storage.ts'
 import type { Observer } from './observer.ts'
@@ -26,7 +27,9 @@ export class SimCluster {
   /** Whether the fault phase is over. */
   isHealed = false
 
-  /** @param bucket that of an earlier cluster. Default: an empty one. */
+  /** @param bucket that of an earlier cluster. Default: an empty one. */ diskOutageCoverage: DiskOutageCoverage | null =
+    null
+
   constructor(world: World, options: BrokerSimOptions, observer: Observer, bucket?: SimBucket) {
     this.world = world
     this.options = options

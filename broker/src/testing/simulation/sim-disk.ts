@@ -50,6 +50,8 @@ export class SimDisk {
   failingRate = 1
   /** Syncs are slow until this time. */
   slowUntilMs = 0
+  /** A fault that applies even after the disk was healed, until it is healed again; see disk-outage.ts. */
+  outage: { readonly syncMs: number } | { readonly hangsUntilMs: number } | null = null
   /** No sync completes before this time. */
   #hangsUntilMs = 0
   /** The fraction of store operations that fail for lack of space; 0 = none. */
@@ -148,6 +150,7 @@ export class SimDisk {
   /** Ends all faults. */
   heal(): void {
     this.#healed = true
+    this.outage = null
     this.failingOperation = null
     this.slowUntilMs = 0
     this.#storeFault = null
@@ -227,6 +230,8 @@ export class SimDisk {
   }
 
   #drawSyncDelayMs(): number {
+    const { outage } = this
+    if (outage !== null) return 'syncMs' in outage ? outage.syncMs : Math.max(1, outage.hangsUntilMs - this.#world.now)
     if (this.#healed) return 1
     if (this.#hangsUntilMs > this.#world.now) return this.#hangsUntilMs - this.#world.now + this.#random.between(1, 5)
     if (this.slowUntilMs > this.#world.now) return this.#random.between(1, SLOW_SYNC_MAX_MS)

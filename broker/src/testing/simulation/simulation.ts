@@ -7,6 +7,7 @@
 
 import { Clients } from './clients.ts'
 import { Disaster } from './disaster.ts'
+import type { DiskOutageCoverage } from './disk-outage.ts'
 import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
 import type { IntentCoverage } from './intent/intent-options.ts'
@@ -54,6 +55,8 @@ export interface BrokerSimReport {
   readonly errors: ReadonlyMap<string, number>
   /** Null unless the brokers have a journal. */
   readonly journal: JournalCoverage | null
+  /** Null unless the healed cluster had an outage of a disk. */
+  readonly diskOutage: DiskOutageCoverage | null
   /** Null unless topics are tiered. */
   readonly tiering: TieringCoverage | null
   /** Null unless clients use the schema registry. */
@@ -153,6 +156,7 @@ async function simulate(
     failedSharedSyncs: [...cluster.brokers.values()].reduce((sum, broker) => sum + broker.failedSharedSyncCount, 0),
     errors: clients.errors,
     journal: options.journal === undefined ? null : cluster.journalCoverage,
+    diskOutage: cluster.diskOutageCoverage,
     tiering: tiered?.coverage ?? null,
     schemas: schemas?.coverage ?? null,
     keys: keys?.coverage ?? null,

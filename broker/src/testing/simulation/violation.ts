@@ -156,6 +156,12 @@ export type InvariantName =
   | 'progress-after-healing'
   | 'progress-without-a-broker'
   | 'starts-again'
+  /**
+   * While one disk hangs, crawls or refuses writes, every write and metadata change completes within 5 s, and that
+   * broker soon leads nothing. No other disk is blamed, nor any if all are equally slow.
+   */
+  | 'progress-with-a-bad-disk'
+  | 'disk-fault-justified'
   /** At the end, the bucket alone gives the committed history, and has no other key. */
   | 'bucket-converges'
   /**

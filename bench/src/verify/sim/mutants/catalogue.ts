@@ -6,6 +6,7 @@
 
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { CLOCK_MUTANTS } from './clock-mutants.ts'
+import { DISK_MUTANTS } from './disk-mutants.ts'
 import { INTENT_MUTANTS } from './intent-mutants.ts'
 import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { KEY_MUTANTS } from './key-mutants.ts'
@@ -256,22 +257,13 @@ export const MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: 'shows-followers-what-is-not-on-disk',
-    source: 'Redpanda #6467; this project (partition.ts)',
-    edits: [
-      {
-        file: 'partition/read-path.ts',
-        find: 'Math.min(group.highWatermark, log.flushedEndOffset)',
-        replace: 'group.highWatermark',
-      },
-      {
-        file: 'replication/raft-settings.ts',
-        find: '    persistCommit: false,\n',
-        replace: '    persistCommit: false,\n    applyBeforePersisted: true,\n',
-      },
-    ],
-  },
+  defineMutant(
+    'derives-state-from-what-is-not-on-disk',
+    'Redpanda #6467; this project (partition.ts)',
+    'partition/read-path.ts',
+    'Math.min(group.highWatermark, log.flushedEndOffset)',
+    'group.highWatermark',
+  ),
   defineMutant(
     'serves-what-is-not-committed',
     'KAFKA-2477',
@@ -423,6 +415,7 @@ export const MUTANTS: readonly Mutant[] = [
     MANY_GROUPS,
   ),
   ...JOURNAL_MUTANTS,
+  ...DISK_MUTANTS,
   ...TRANSACTION_MUTANTS,
   ...MOVE_MUTANTS,
   ...REPAIR_MUTANTS,
@@ -441,6 +434,7 @@ export const QUICK_MUTANTS: readonly string[] = [
   'accepts-before-the-sync',
   'accepts-before-the-frame-is-durable',
   'truncation-keeps-its-journal-token',
+  'keeps-the-metadata-on-a-hung-disk',
   'hard-state-not-synced',
   'acknowledges-what-is-only-written',
   'dedupe-state-not-followed',
