@@ -72,8 +72,8 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
   )
   return {
     ...drawBrokerOptions(seed, true),
-    // This fault takes two draws: one to copy the store, and one to lose rows.
-    faults: kinds.flatMap((kind) => (kind === 'lost-rows' ? [kind, kind] : [kind])),
+    // These faults take two draws: one to copy the disk or the store, and one to go back to the copy.
+    faults: kinds.flatMap((kind) => (kind === 'old-copy' || kind === 'lost-rows' ? [kind, kind] : [kind])),
     faultEveryMs: 1000,
     faultyMs: 60_000,
   }

@@ -1,4 +1,4 @@
-/** Records the bits that the simulation has flipped on one disk, and detects when the broker has repaired them. */
+/** Records the bytes that the simulation has flipped or cut off on one disk, and detects when they are restored. */
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { SimDisk } from './sim-disk.ts'
 
@@ -13,7 +13,7 @@ export interface StoredBatch {
 interface Flip {
   readonly path: string
   readonly position: number
-  readonly originalByte: number
+  readonly original: Buffer
 }
 
 export class FlippedBits {
@@ -27,9 +27,14 @@ export class FlippedBits {
 
   flip(group: string, path: string, position: number, bit: number): void {
     const { fileSystem } = this.#disk
-    const flip = { path, position, originalByte: fileSystem.contentOf(path)[position]! }
-    this.#flips.set(group, [...(this.#flips.get(group) ?? []), flip])
+    this.#record(group, { path, position, original: Buffer.of(fileSystem.contentOf(path)[position]!) })
     fileSystem.flipBit(path, position, bit)
+  }
+
+  /** Call it before a file is truncated to `position`. */
+  recordCut(group: string, path: string, position: number): void {
+    const original = Buffer.from(this.#disk.fileSystem.inode(path)!.durable.subarray(position))
+    this.#record(group, { path, position, original })
   }
 
   /** Stops tracking a replica, because it was replaced or has other corruption too. */
@@ -39,11 +44,17 @@ export class FlippedBits {
 
   /** Returns the groups whose flipped bits are all durably repaired, and stops tracking them. */
   takeRepaired(): string[] {
-    const isRepaired = ({ path, position, originalByte }: Flip): boolean =>
-      this.#disk.fileSystem.inode(path)?.durable[position] === originalByte
+    const isRepaired = ({ path, position, original }: Flip): boolean => {
+      const durable = this.#disk.fileSystem.inode(path)?.durable
+      return durable?.subarray(position, position + original.length).equals(original) === true
+    }
     const groups = [...this.#flips].filter(([, flips]) => flips.every(isRepaired)).map(([group]) => group)
     for (const group of groups) this.#flips.delete(group)
     return groups
+  }
+
+  #record(group: string, flip: Flip): void {
+    this.#flips.getOrInsert(group, []).push(flip)
   }
 }
 

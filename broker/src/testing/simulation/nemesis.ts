@@ -282,18 +282,12 @@ export class Nemesis {
       case 'cut-file': {
         const file = this.#pickLogFile(broker)
         if (file === null) return false
-        const { fileSystem } = broker.disk
         const { length } = file
         if (kind === 'bit-flip') {
           broker.flipBit(file.group, file.path, random.below(length), random.below(8), 'any')
           if (random.chance(0.5)) return true
-        } else {
-          broker.markCorrupt(file.group)
-          // A file can be truncated only while no process has it open.
           broker.kill()
-          fileSystem.truncateDurably(file.path, random.below(length))
-        }
-        broker.kill()
+        } else broker.cutFile(file.group, file.path, random.below(length))
         break
       }
     }

@@ -322,6 +322,15 @@ export class SimBroker implements CoreHost {
     this.#flippedBits.flip(group, path, position, bit)
   }
 
+  /** Kills the broker, because a file can be truncated only while no process has it open, and cuts a segment file. */
+  cutFile(group: string, path: string, length: number): void {
+    this.markCorrupt(group)
+    this.kill()
+    // A replay can restore the bytes. Without a journal, only a rebuild does.
+    if (this.cluster.options.journal !== undefined) this.#flippedBits.recordCut(group, path, length)
+    this.disk.fileSystem.truncateDurably(path, length)
+  }
+
   /** Clears the marks of replicas that were repaired or have caught up, so that they are checked again. */
   clearRepaired(): void {
     this.disk.journal.refresh()
