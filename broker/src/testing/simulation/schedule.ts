@@ -20,7 +20,7 @@ export class Schedule {
   /** @param changes option overrides; by default the replicas of lost brokers are not moved */
   constructor(brokerCount: number, changes: Partial<BrokerSimOptions> = {}) {
     const balance = { movesMax: 2, lostBrokerMs: 0 }
-    const options = { ...drawBrokerOptions(1), brokerCount, controllerCount: 3, balance, ...changes }
+    const options = { ...drawBrokerOptions(1, false), brokerCount, controllerCount: 3, balance, ...changes }
     this.cluster = new SimCluster(this.world, options, new Observer(this.world))
   }
 
