@@ -10,9 +10,9 @@
  * ```
  * Invariant: batches are sent in creation order. After a failure, nothing is sent until every batch in flight has a
  * response; then the retries go first, with their original order and sequence numbers.
- * Invariant (idempotent): the first batch after a start, a failure or a long pause is sent alone. A broker accepts any
- * sequence number from an unknown producer, so a second batch could overtake the first and make it look like a
- * duplicate.
+ * Invariant (idempotent): the first batch after a start, a failure or a long pause is sent alone. Brokers up to 0.6.0
+ * accept any sequence number from an unknown producer at once, so a second batch could overtake the first and make it
+ * look like a duplicate.
  * Invariant: an oversized batch of several records is split in place. The parts inherit its sequence numbers and its
  * `mayBeWritten` flag (it may already have been written), so they fail instead of being written twice. With
  * `keepsBatchesWhole`, an oversized batch fails without being split.

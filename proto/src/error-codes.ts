@@ -289,7 +289,8 @@ export const ERRORS = {
       'Free disk space, add a disk, or shorten retention. Writes resume automatically once space is available.' },
   OVERLOADED: { code: 1001, scope: 'any', grpcStatus: 'RESOURCE_EXHAUSTED', retriable: true,
     text: 'The broker has reached its configured limit of in-flight bytes or streams.',
-    whatToDo: "Slow down and retry; see the limits in the broker's configuration." },
+    whatToDo:
+      "Slow down and retry; see the limits in the broker's configuration. With the reason SEQUENCE_GAP, no limit is reached: send the partition's unacknowledged batches again, in order." },
   SHUTTING_DOWN: { code: 1002, scope: 'broker', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'The broker is stopping.',
     whatToDo: 'Clients switch to another broker, or retry until this one is back.' },

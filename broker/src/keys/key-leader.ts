@@ -165,7 +165,7 @@ export class KeyLeader {
   }
 
   #produce({ batch, timeoutMs }: KeyAppend, precondition?: () => StratalogError | null): Promise<ProduceOutcome> {
-    const options = { acks: 'all', timeoutMs, isEncoderTrusted: true, precondition } as const
+    const options = { acks: 'all', timeoutMs, isEncoderTrusted: true, isSentAlone: true, precondition } as const
     return new Promise((resolve) => this.index.partition.produce(batch, options, resolve))
   }
 

@@ -21,14 +21,16 @@ import { type BatchCheckResult, checkClientBatch, type HeaderOrError } from './b
 import { type BatchRules, batchRulesOf, rulesForOrigin } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import type { SequenceReason } from './foreign-sequences.ts'
-import { hasOtherRecords, SequenceGaps, sequenceReasonOf } from './foreign-sequences.ts'
+import { hasOtherRecords, sequenceReasonOf } from './foreign-sequences.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
 import { proposalError } from './partition-errors.ts'
+import { mayOvertake, PartitionGaps } from './partition-gaps.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import type { Durability, ProduceOptions, ProduceSuccess } from './produce-outcome.ts'
 import type { ProducerBatch } from './producer-state.ts'
 import { BatchKeys } from './proposed-keys.ts'
 import { RecompressedBatch } from './recompression.ts'
+import { sequenceGapError } from './sequence-gaps.ts'
 
 const LOW_DISK_SPACE_MESSAGE =
   'the disks of this partition are nearly full: it rejects writes until disk space is freed'
@@ -62,7 +64,7 @@ export class AppendPath implements Tickable {
   readonly #electionWait: ElectionWait<WaitingBatch>
   /** All groups have finished the jobs below `endOffset`, except `openCount` at most. Valid for one leader epoch. */
   queueProgress: { readonly endOffset: number; readonly openCount: number; readonly leaderEpoch: number } | null = null
-  #gaps: SequenceGaps | null = null
+  #gaps: PartitionGaps | null = null
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
 
@@ -158,7 +160,9 @@ export class AppendPath implements Tickable {
 
   #appendOrReject(batch: Buffer, checked: HeaderOrError, options: AppendOptions, done: ProduceCallback): void {
     const rejection = this.#append(batch, checked, options, done)
-    if (rejection !== null) this.#reject(rejection, options, done)
+    if (rejection === null) return
+    this.#gaps?.onRejected(batch, rejection)
+    this.#reject(rejection, options, done)
   }
 
   #reject(error: StratalogError, options: AppendOptions, done: ProduceCallback): void {
@@ -246,7 +250,7 @@ export class AppendPath implements Tickable {
   #admits(producer: ProducerBatch, { origin = 'client' }: AppendOptions): boolean {
     const { producers, context } = this.#parts
     if (origin !== 'client' || producers.lastBatchOf(producer.producerId) !== null) return true
-    return context.producerBudget?.admits(producers, producer) ?? true
+    return context.producerBudget?.admits(producers) ?? true
   }
 
   #tooManyProducersError(): StratalogError {
@@ -289,7 +293,10 @@ export class AppendPath implements Tickable {
       this.#rejectAfterLeadershipCheck(this.#sequenceError(check.code, check.message, reason), options, done)
       return null
     }
-    if (producer !== null) this.#gaps?.forget(producer)
+    if (check?.kind === 'unknown' && mayOvertake(options)) {
+      this.#gaps ??= new PartitionGaps(this.#parts)
+      if (!this.#gaps.isLasting(producer!)) return sequenceGapError(this.#parts, producer!)
+    }
     if (check?.kind === 'undecided') {
       return this.#error(
         'CONCURRENT_TRANSACTIONS',
@@ -307,9 +314,9 @@ export class AppendPath implements Tickable {
   }
 
   #isLastingGap(producer: ProducerBatch): boolean {
-    const { topic, partition, group, context } = this.#parts
-    this.#gaps ??= new SequenceGaps()
-    if (!this.#gaps.isLasting(producer, group.leaderEpoch)) return false
+    const { topic, partition, context } = this.#parts
+    this.#gaps ??= new PartitionGaps(this.#parts)
+    if (!this.#gaps.isLasting(producer)) return false
     const { producerId } = producer
     context.logger.warn(
       { topic, partition, producerId },
@@ -374,6 +381,7 @@ export class AppendPath implements Tickable {
     const { base: baseOffset, end, term: leaderEpoch } = proposed
     keys?.proposed.lead(leaderEpoch, baseOffset)
     keys?.proposed.onProposed(options.keys, baseOffset, end, header.transactional)
+    if (producer !== null) this.#gaps?.forget(producer)
     if (producer === null) producers.advanceTo(end)
     else producers.append(producer, { baseOffset, lastOffset: end - 1, leaderEpoch, logAppendTimeMs }, nowMs)
     this.#respondAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)

@@ -5,7 +5,7 @@
  * - It *reuses* them if it starts again at 0, as for a topic that was undeleted under another name. Such a batch must not
  *   be acknowledged as a duplicate.
  * - It leaves a *gap* if the log has lost its last batches in a recovery or a restore from snapshots. librdkafka treats
- *   the usual error as fatal.
+ *   the usual error as fatal, so the producer may continue if the gap is lasting; see sequence-gaps.ts.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { baseOffsetOf, crc32c, type RecordReader, readBatchHeader, sizeOf } from '@stratalog/proto/records'
@@ -27,28 +27,6 @@ export function sequenceReasonOf({ producers, group }: ReplicaParts, batch: Prod
   return last.producerEpoch < batch.producerEpoch || isBefore(last.lastSequence, batch.baseSequence)
     ? 'SEQUENCE_GAP'
     : null
-}
-
-/**
- * Tells a lasting gap from one that an earlier batch in flight will fill. Clients retry a batch only once the earlier ones
- * are settled, so the gap is lasting if its first batch arrives again with nothing before it.
- */
-export class SequenceGaps {
-  /** By producer id. Its size is bounded, because only the producers that the log has inherited leave gaps. */
-  readonly #firstBatches = new Map<number, { readonly leaderEpoch: number; readonly baseSequence: number }>()
-
-  /** Records a batch after a gap, and returns whether the gap is lasting. */
-  isLasting({ producerId, baseSequence }: ProducerBatch, leaderEpoch: number): boolean {
-    const first = this.#firstBatches.get(producerId)
-    if (first?.leaderEpoch !== leaderEpoch || isBefore(baseSequence, first.baseSequence))
-      this.#firstBatches.set(producerId, { leaderEpoch, baseSequence })
-    return first?.leaderEpoch === leaderEpoch && first.baseSequence === baseSequence
-  }
-
-  /** Call it for each batch that follows no gap. */
-  forget({ producerId }: ProducerBatch): void {
-    if (this.#firstBatches.size > 0) this.#firstBatches.delete(producerId)
-  }
 }
 
 /**

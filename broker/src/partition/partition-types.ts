@@ -27,6 +27,7 @@ import type { ProducerBudget } from './producer-budget.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { ProposedKeys } from './proposed-keys.ts'
 import type { ValidateSchemas } from './schema-rule.ts'
+import type { SequenceGaps } from './sequence-gaps.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
 
 /** The dependencies shared by all partitions of a broker. */
@@ -72,6 +73,7 @@ export interface PartitionContext extends RaftGroupContext {
   readonly limits: PartitionLimits
   /** Default: only each partition's own limit applies. */
   readonly producerBudget?: ProducerBudget
+  readonly sequenceGaps: SequenceGaps
   /** Traffic of all non-internal topics. */
   readonly traffic: BrokerTraffic
   /** Traffic of internal topics. */

@@ -36,6 +36,11 @@ export interface ProduceOptions {
   readonly awaitsElection?: boolean
   /** Whether the producer continues after a lasting gap in its sequence; see foreign-sequences.ts. Default false. */
   readonly acceptsGap?: boolean
+  /**
+   * Whether the producer has no earlier batch outstanding, so that this one cannot overtake any; see sequence-gaps.ts.
+   * Default false.
+   */
+  readonly isSentAlone?: boolean
   /** Called synchronously before a batch that is not a duplicate is proposed. An error rejects the batch. */
   readonly precondition?: (() => StratalogError | null) | undefined
 }

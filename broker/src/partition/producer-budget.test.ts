@@ -6,8 +6,8 @@ import { type ProducerBatch, ProducerState } from './producer-state.ts'
 
 const COUNT_MAX = 100
 
-function batchOf(producerId: number, baseSequence = 0): ProducerBatch {
-  return { producerId, producerEpoch: 0, baseSequence, recordCount: 1 }
+function batchOf(producerId: number): ProducerBatch {
+  return { producerId, producerEpoch: 0, baseSequence: 0, recordCount: 1 }
 }
 
 function setUp(count: number) {
@@ -27,11 +27,10 @@ function setUp(count: number) {
 test('a producer that may still retry is not evicted: new ones wait, but not in a quiet partition', async () => {
   const { clock, budget, busy, quiet } = setUp(COUNT_MAX)
   await clock.advance(299_000)
-  assert.deepEqual([budget.admits(busy, batchOf(500)), budget.admits(quiet, batchOf(500))], [false, true])
+  assert.deepEqual([budget.admits(busy), budget.admits(quiet)], [false, true])
   assert.equal(busy.check(batchOf(1)).kind, 'duplicate')
   await clock.advance(2000)
-  assert.equal(budget.admits(busy, batchOf(500, 1)), false, 'a later batch must not overtake the rejected one')
-  assert.equal(budget.admits(busy, batchOf(500)), true)
+  assert.equal(budget.admits(busy), true)
 })
 
 test('a follower, which cannot reject, evicts at twice the limit', async () => {

@@ -7,7 +7,7 @@
  */
 import { reportCapacity } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
-import type { ProducerBatch, ProducerState } from './producer-state.ts'
+import type { ProducerState } from './producer-state.ts'
 
 /** The longest default delivery timeout of the common clients, which is librdkafka's. */
 const RETRY_WINDOW_MS = 300_000
@@ -15,16 +15,14 @@ const PRODUCER_BYTES = 512
 /** The share of the limit that remains after an eviction. */
 const KEPT_SHARE = 0.9
 const EVICTION_INTERVAL_MS = 1000
-const REJECTIONS_MAX = 10_000
 
 export class ProducerBudget {
   readonly #countMax: number
   readonly #clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
-  /** The states that have producers, each with the first rejected batch of the producers that wait for admission. */
-  readonly #states = new Map<ProducerState, Map<number, ProducerBatch> | null>()
+  /** The states that have producers. */
+  readonly #states = new Set<ProducerState>()
   /** An upper bound on the number of producers. */
   #count = 0
-  #rejectionCount = 0
   #nextEvictionMs = 0
 
   constructor(bytesMax: number, clock: Pick<Clock, 'nowMs' | 'monotonicMs'>) {
@@ -35,7 +33,7 @@ export class ProducerBudget {
   /** Counts a state's producers until {@link remove}. */
   add(state: ProducerState): void {
     state.onAdded = (count) => {
-      if (!this.#states.has(state)) this.#states.set(state, null)
+      this.#states.add(state)
       this.#count += count
       this.#evictIfFull()
     }
@@ -43,57 +41,35 @@ export class ProducerBudget {
 
   remove(state: ProducerState): void {
     state.onAdded = null
-    this.#forgetRejections(state)
     this.#states.delete(state)
   }
 
-  /**
-   * Whether a leader may append the batch of a producer that it does not know. An unknown producer may start at any
-   * sequence, so after a rejection its later batches must not overtake the first.
-   */
-  admits(state: ProducerState, batch: ProducerBatch): boolean {
-    const rejected = this.#states.get(state) ?? null
-    const first = rejected?.get(batch.producerId)
-    if (first?.producerEpoch === batch.producerEpoch && first.baseSequence < batch.baseSequence) return false
-    if (rejected?.delete(batch.producerId)) this.#rejectionCount--
-    if (this.#hasRoom(state)) return true
-    if (this.#rejectionCount >= REJECTIONS_MAX) this.#forgetRejections(state)
-    this.#states.set(state, (this.#states.get(state) ?? new Map<number, ProducerBatch>()).set(batch.producerId, batch))
-    this.#rejectionCount++
-    return false
-  }
-
-  #hasRoom(state: ProducerState): boolean {
+  /** Whether a leader may append the batch of a producer that it does not know. */
+  admits(state: ProducerState): boolean {
     const { producerCount, producerCountMax, evictableSeenMs } = state
     if (producerCount >= producerCountMax && evictableSeenMs > this.#clock.nowMs() - RETRY_WINDOW_MS) return false
     this.#evictIfFull()
     return this.#count < this.#countMax || state.producerCount < this.#countMax / (2 * this.#states.size)
   }
 
-  #forgetRejections(state: ProducerState): void {
-    const rejected = this.#states.get(state)
-    this.#rejectionCount -= rejected?.size ?? 0
-    rejected?.clear()
-  }
-
   #evictIfFull(): void {
     if (this.#count < this.#countMax || this.#clock.monotonicMs() < this.#nextEvictionMs) return
     this.#nextEvictionMs = this.#clock.monotonicMs() + EVICTION_INTERVAL_MS
     this.#count = 0
-    for (const state of this.#states.keys()) this.#count += state.producerCount
+    for (const state of this.#states) this.#count += state.producerCount
     if (this.#count < this.#countMax) return
     reportCapacity('idempotent-producers', `the replicas of this broker track ${this.#count} producers`)
     const times = this.#sortedSeenTimes()
     const keepingFromMs = (count: number): number => times[Math.floor(times.length - count)] ?? 0
     const idleEndMs = Math.min(keepingFromMs(KEPT_SHARE * this.#countMax) + 1, this.#clock.nowMs() - RETRY_WINDOW_MS)
     const endMs = Math.max(idleEndMs, keepingFromMs(2 * this.#countMax))
-    for (const state of this.#states.keys()) this.#count -= state.expire(endMs)
+    for (const state of this.#states) this.#count -= state.expire(endMs)
   }
 
   #sortedSeenTimes(): Float64Array {
     const times = new Float64Array(this.#count)
     let index = 0
-    for (const state of this.#states.keys()) for (const { lastSeenMs } of state.entries()) times[index++] = lastSeenMs
+    for (const state of this.#states) for (const { lastSeenMs } of state.entries()) times[index++] = lastSeenMs
     return times.sort()
   }
 }

@@ -66,6 +66,8 @@ export interface BatchPosition {
 
 export type SequenceCheck =
   | { readonly kind: 'new' }
+  /** The producer is unknown, and the batch is not its first. An earlier one may be outstanding; see sequence-gaps.ts. */
+  | { readonly kind: 'unknown' }
   /** The original batch may not be committed yet. */
   | { readonly kind: 'duplicate'; readonly batch: WrittenBatch }
   /** The producer's previous transaction is still open here, because its marker has not arrived yet. */
@@ -86,6 +88,7 @@ export type SequenceCheck =
  */
 const NO_PRODUCERS: Map<number, ProducerEntry> = new Map()
 const NEW_BATCH: SequenceCheck = { kind: 'new' }
+const UNKNOWN_PRODUCER: SequenceCheck = { kind: 'unknown' }
 const UNDECIDED: SequenceCheck = { kind: 'undecided' }
 
 export class ProducerState {
@@ -137,13 +140,14 @@ export class ProducerState {
   /**
    * Checks whether the batch is the next in its producer's sequence. Has no side effects.
    *
-   * An unknown producer may start with any sequence, because retention may have deleted its batches. This does not
-   * apply to transactional batches, because a producer with an open transaction is never evicted.
+   * An unknown producer may continue at any sequence, because it may have expired, or its topic was re-created. This
+   * does not apply to transactional batches, because a producer with an open transaction is never evicted.
    */
   check(batch: ProducerBatch): SequenceCheck {
     const entry = this.#producers.get(batch.producerId)
     if (entry === undefined) {
-      if (batch.isTransactional !== true || batch.baseSequence === 0) return NEW_BATCH
+      if (batch.baseSequence === 0) return NEW_BATCH
+      if (batch.isTransactional !== true) return UNKNOWN_PRODUCER
       return outOfOrder(batch, 'a transaction of an unknown producer begins with sequence 0')
     }
     if (batch.producerEpoch < entry.producerEpoch) {

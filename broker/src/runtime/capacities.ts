@@ -44,6 +44,11 @@ const TABLE = {
     effect:
       'producers that were idle for five minutes are forgotten, oldest first. If there are none, new producers of the fullest partitions get `OVERLOADED`',
   },
+  'sequence-gaps': {
+    subject: 'unknown producers that wait to continue their sequence',
+    limit: '20,000, counted per producer and partition',
+    effect: 'further ones retry until there is room',
+  },
   'open-transactions': {
     subject: 'open transactions of a partition',
     limit: '`limits.partition.producers.max`',

@@ -21,6 +21,7 @@ import type { PartitionContext } from '../partition/partition-types.ts'
 import { ProducerBudget } from '../partition/producer-budget.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { directoryTopicId, isUnwritten, listDirectory } from '../partition/replica-directory.ts'
+import { SequenceGaps } from '../partition/sequence-gaps.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
@@ -98,6 +99,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     persistBacklog: new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
     acknowledgesAheadOfDisk: true,
     producerBudget: new ProducerBudget(memoryShare('producers', memoryLimitBytes), clock),
+    sequenceGaps: new SequenceGaps(clock),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     standbyThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,

@@ -18,6 +18,7 @@ import { Partition } from '../partition/partition.ts'
 import type { LostReplica, PartitionContext, PartitionSpec } from '../partition/partition-types.ts'
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
+import { SequenceGaps } from '../partition/sequence-gaps.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { AMPLE_DISK_SPACE, type ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
@@ -403,6 +404,7 @@ export class ReplicaSet {
       tailCaches: new TailCacheBudget(this.#options.tailBytes),
       lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
       proposedKeyBudget: new ByteBudget(2 ** 20),
+      sequenceGaps: new SequenceGaps(this.clock),
       groupStates: await RaftGroupStateStore.open(store),
       commitLoop: new CommitLoop(),
       groups: new RaftGroupTable(this.clock),

@@ -6,15 +6,24 @@
  */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { baseSequenceOf, patchProducer, producerEpochOf, producerIdOf, verifyBatchCrc } from '@stratalog/proto/records'
+import {
+  baseSequenceOf,
+  patchProducer,
+  producerEpochOf,
+  producerIdOf,
+  recordCountOf,
+  verifyBatchCrc,
+} from '@stratalog/proto/records'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { TranslateRequest } from '../../coordinator/transactions/transaction-requests.ts'
 import { participantKey, type TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
+import { sequenceGapError } from '../../partition/sequence-gaps.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { OrderedResults } from '../../runtime/ordered-results.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
 import type { TransactionContext } from './transaction-context.ts'
+import { TranslationOrder } from './translation-order.ts'
 
 export interface TransactionalBatch {
   readonly transactionalId: string
@@ -26,6 +35,8 @@ export interface TransactionalBatch {
    * internal transaction id.
    */
   readonly isTransactionV1: boolean
+  /** Whether the producer has no earlier batch outstanding. */
+  readonly isSentAlone: boolean
 }
 
 /** Size of a batch header that includes the producer fields. */
@@ -45,9 +56,11 @@ interface ConnectionState {
 export class BatchGate {
   readonly #broker: TransactionContext
   readonly #connectionStates = new WeakMap<ClientConnection, ConnectionState>()
+  readonly #translationOrder: TranslationOrder
 
   constructor(broker: TransactionContext) {
     this.#broker = broker
+    this.#translationOrder = new TranslationOrder(broker.clock)
   }
 
   /**
@@ -73,8 +86,9 @@ export class BatchGate {
   #admit(
     context: RequestContext,
     connectionState: ConnectionState,
-    { transactionalId, topic, partition, batch, isTransactionV1 }: TransactionalBatch,
+    held: TransactionalBatch,
   ): StratalogError | null | Promise<StratalogError | null> {
+    const { transactionalId, topic, partition, batch, isTransactionV1 } = held
     const { access, image, joins } = this.#broker
     if (isInternalTopic(topic)) return internalTopicError(topic)
     const error =
@@ -93,7 +107,7 @@ export class BatchGate {
       const translated = this.#translateInOrder(
         connectionState,
         { transactionalId, transaction, participant, baseSequence: 0 },
-        batch,
+        held,
       )
       return translated.then((internalId) =>
         isStratalogError(internalId) ? internalId : this.#awaitMarker(topic, partition, internalId),
@@ -107,11 +121,11 @@ export class BatchGate {
   #translateInOrder(
     connectionState: ConnectionState,
     request: TranslateRequest,
-    batch: Buffer,
+    held: TransactionalBatch,
   ): Promise<TransactionId | StratalogError> {
     const { translations } = connectionState
     const key = participantKey(request.participant)
-    const translated = Promise.resolve(translations.get(key)).then(() => this.#translate(request, batch))
+    const translated = Promise.resolve(translations.get(key)).then(() => this.#translate(request, held))
     translations.set(key, translated)
     return translated.finally(() => {
       if (translations.get(key) === translated) translations.delete(key)
@@ -119,14 +133,21 @@ export class BatchGate {
   }
 
   /** Rewrites the batch's producer id, epoch and sequence for the internal transaction, and returns its id. */
-  async #translate(request: TranslateRequest, batch: Buffer): Promise<TransactionId | StratalogError> {
+  async #translate(request: TranslateRequest, held: TransactionalBatch): Promise<TransactionId | StratalogError> {
+    const { batch } = held
     const baseSequence = baseSequenceOf(batch, 0)!
     // Verify the checksum first, because recomputing it would hide corruption.
     if (!verifyBatchCrc(batch, 0, batch.length)) {
       return new StratalogError('CORRUPT_MESSAGE', 'the transactional batch is corrupt')
     }
     if (baseSequence < 0) return new StratalogError('INVALID_RECORD', `invalid batch: its sequence is ${baseSequence}`)
+    const order = this.#translationOrder
+    const key = participantKey(request.participant)
+    const sent = { ...request.transaction, baseSequence, recordCount: recordCountOf(batch, 0) }
+    if (!held.isSentAlone && !order.admits(key, sent)) return sequenceGapError(held, sent)
     const translation = await this.#broker.joins.translate({ ...request, baseSequence })
+    if (isStratalogError(translation) && translation.retriable) order.onFailed(key, sent)
+    else order.onSettled(key, sent)
     if (isStratalogError(translation)) return translation
     const { transaction, firstSequence } = translation
     const internalSequence = (baseSequence - firstSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS

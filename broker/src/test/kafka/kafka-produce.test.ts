@@ -2,9 +2,16 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type TestContext, test } from 'node:test'
-import { encodeRequest, InitProducerId, kafkaErrorName, Produce, type ProduceResponse } from '@stratalog/kafka'
+import {
+  ApiVersions,
+  encodeRequest,
+  InitProducerId,
+  kafkaErrorName,
+  Produce,
+  type ProduceResponse,
+} from '@stratalog/kafka'
 import { AdminService } from '@stratalog/proto'
-import { encodeLeaderChange, RecordBatchBuilder } from '@stratalog/proto/records'
+import { encodeLeaderChange, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import { type ClientBatchOptions, clientBatch, keyedClientBatch } from '../../testing/client-batches.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
@@ -131,18 +138,44 @@ test('duplicates, sequence gaps and epoch changes are handled as the protocol sp
   assert.equal(await send(8, { producerEpoch: 1 }), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   assert.equal(await send(0, { producerEpoch: 1 }), 8)
   assert.equal(await send(8), 'INVALID_PRODUCER_EPOCH')
-  assert.equal(
-    await send(2 ** 31 - 1, { producerId: producerId + 1000 }),
-    9,
-    'an unknown producer may start at any sequence',
-  )
-  assert.equal(await send(0, { producerId: producerId + 1000 }), 10, 'the sequence wraps to 0')
+  const unknown = { producerId: producerId + 1000 }
+  assert.equal(await send(2 ** 31 - 1, unknown), 'NOT_ENOUGH_REPLICAS', 'an earlier batch may be outstanding')
+  assert.equal(await send(2 ** 31 - 1, unknown), 9, 'an unknown producer may continue at any sequence')
+  assert.equal(await send(0, unknown), 10, 'the sequence wraps to 0')
   // Several at once: none overtakes the one before it.
   const burst = Array.from({ length: 20 }, (_, i) => send(i + 1, { producerEpoch: 1 }))
   assert.deepEqual(
     await Promise.all(burst),
     burst.map((_, i) => 11 + i),
   )
+})
+
+test('a batch does not overtake one that was sent before its topic existed', async (t) => {
+  const { bootstrap, produce } = await start(t)
+  const send = async (baseSequence: number) => {
+    const response = await produce(clientBatch('x', { producerId: 7, baseSequence }), { topic: 'late' })
+    return response.errorCode === 0 ? response.baseOffset : nameOf(response)
+  }
+  assert.equal(await send(0), 'UNKNOWN_TOPIC_OR_PARTITION')
+  using admin = new WireClient(bootstrap)
+  await admin.call(AdminService.createTopic, { name: 'late' })
+  assert.deepEqual([await send(1), await send(0), await send(1)], ['NOT_ENOUGH_REPLICAS', 0, 1])
+})
+
+test('an unknown producer continues without a retry only if its requests are those of kafkajs', async (t) => {
+  const { client, produce } = await start(t)
+  let producerId = 0
+  const send = async (version: number, leaderEpoch: number): Promise<string> => {
+    const batch = clientBatch('x', { producerId: ++producerId, baseSequence: 40 })
+    if (leaderEpoch >= 0) stampBatch(batch, 0, 0, leaderEpoch)
+    return nameOf(await produce(batch, { version }))
+  }
+  await client.call(ApiVersions, 2, {})
+  assert.equal(await send(7, 0), 'NONE')
+  assert.equal(await send(7, -1), 'NOT_ENOUGH_REPLICAS', 'Java')
+  assert.equal(await send(8, 0), 'NOT_ENOUGH_REPLICAS')
+  await client.call(ApiVersions, 3, { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '2.0.2' })
+  assert.equal(await send(7, 0), 'NOT_ENOUGH_REPLICAS', 'librdkafka')
 })
 
 test('a client with a transactional id must find its coordinator first', async (t) => {

@@ -262,6 +262,35 @@ test('a client that keeps one epoch commits and aborts consecutive transactions'
   }, 'the offset is committed')
 })
 
+test('no batch overtakes the first of its transaction, whether or not the client keeps one epoch', async (t) => {
+  const { client: newer, kafka } = await start(t)
+  const { NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER } = KAFKA_ERRORS
+  const expected: string[] = []
+  /** The first attempt of the first batch has gone to another broker. */
+  const sendSecondFirst = async (client: TransactionalClient, first: number, version: number): Promise<number> => {
+    const values = ['value-first', 'value-second']
+    const send = (at: number) => client.produce(0, values[at]!, client.identity, first + at, version)
+    const errorCode = await send(1)
+    for (const at of [0, 1]) await until(async () => (await send(at)) === 0, `the retry of ${values[at]}`)
+    expected.push(...values)
+    return errorCode
+  }
+  for (const _ of ['an unknown producer', 'a new epoch']) {
+    assert.equal(await sendSecondFirst(newer, 0, 12), OUT_OF_ORDER_SEQUENCE_NUMBER)
+    assert.equal(await newer.end(true), 0)
+  }
+  const older = new TransactionV1Client(kafka)
+  await older.init()
+  // The transactions with sequences 4 to 39 have gone through another leader.
+  for (const first of [0, 2, 40]) {
+    await older.add(0)
+    assert.equal(await sendSecondFirst(older, first, 9), NOT_ENOUGH_REPLICAS)
+    assert.equal(await older.finish(true), 0)
+  }
+  await until(async () => (await committed(kafka, 0)).length === expected.length, 'the end')
+  assert.deepEqual(await committed(kafka, 0), expected)
+})
+
 test('a commit on an abandoned connection does not end the next transaction', async (t) => {
   const { kafka, connect } = await start(t)
   const client = new TransactionV1Client(kafka)

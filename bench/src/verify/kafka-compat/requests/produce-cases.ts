@@ -31,18 +31,22 @@ async function newProducerId({ connection }: RequestTarget): Promise<number> {
 type Step = readonly [epoch: number, sequence: number]
 
 /** Sends batches of one record with these epochs and sequences, to a new topic. */
-function sequenceCase(name: string, topic: string, steps: readonly Step[]): RequestCase {
-  return requestCase(`idempotent producer: ${name}`, async (target) => {
-    await createTopic(target, topic)
-    const producerId = await newProducerId(target)
-    const outcomes = []
-    for (const [producerEpoch, baseSequence] of steps) {
-      const batch = batchOf(1, { producerId, producerEpoch, baseSequence })
-      const { errorCode, baseOffset } = await produce(target, topic, batch)
-      outcomes.push({ errorCode, baseOffset })
-    }
-    return outcomes
-  })
+function sequenceCase(name: string, topic: string, steps: readonly Step[], difference?: string): RequestCase {
+  return requestCase(
+    `idempotent producer: ${name}`,
+    async (target) => {
+      await createTopic(target, topic)
+      const producerId = await newProducerId(target)
+      const outcomes = []
+      for (const [producerEpoch, baseSequence] of steps) {
+        const batch = batchOf(1, { producerId, producerEpoch, baseSequence })
+        const { errorCode, baseOffset } = await produce(target, topic, batch)
+        outcomes.push({ errorCode, baseOffset })
+      }
+      return outcomes
+    },
+    difference,
+  )
 }
 
 function withChange(batch: Buffer, change: (batch: Buffer) => void): Buffer {
@@ -192,14 +196,33 @@ export const produceCases: readonly RequestCase[] = [
     [0, 1],
     [1, 1],
   ]),
-  sequenceCase('a producer that the partition does not know', 'unknown-producer', [
-    [0, 40],
-    [0, 41],
-  ]),
+  sequenceCase(
+    'a producer that the partition does not know',
+    'unknown-producer',
+    [
+      [0, 40],
+      [0, 40],
+      [0, 41],
+    ],
+    'NOT_ENOUGH_REPLICAS, then accepted when it is retried with no earlier batch in between',
+  ),
+  sequenceCase(
+    'the second batch arrives before the first',
+    'overtaking',
+    [
+      [0, 1],
+      [0, 0],
+      [0, 1],
+    ],
+    'a batch cannot overtake its predecessor, which Kafka would then reject for ever',
+  ),
   requestCase('the sequence wraps to 0 after its greatest value', async (target) => {
     await createTopic(target, 'wrapped')
     const producer = { producerId: await newProducerId(target), producerEpoch: 0 }
-    const first = await produce(target, 'wrapped', batchOf(2, { ...producer, baseSequence: 2 ** 31 - 2 }))
+    const greatest = batchOf(2, { ...producer, baseSequence: 2 ** 31 - 2 })
+    // Stratalog has an unknown producer retry its first batch.
+    await produce(target, 'wrapped', greatest)
+    const first = await produce(target, 'wrapped', greatest)
     const second = await produce(target, 'wrapped', batchOf(1, { ...producer, baseSequence: 0 }))
     return [first.errorCode, second.errorCode, second.baseOffset]
   }),

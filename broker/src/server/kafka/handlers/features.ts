@@ -5,6 +5,7 @@ import type { Access } from '../authorized-operations.ts'
 import { errorMessageOf } from '../error-codes.ts'
 import { apiVersionsEntry, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR } from '../item-results.ts'
+import { onApiVersions } from '../serial-producers.ts'
 
 export interface BrokerIdentity {
   readonly clusterId: string
@@ -76,7 +77,9 @@ export function apiVersionsHandler(
     apiVersionsEntry(ApiVersions.key, versions),
   ]
   apiKeys.sort((left, right) => left.apiKey - right.apiKey)
-  return kafkaHandler(ApiVersions, versions, ({ apiVersion }, request) => {
+  return kafkaHandler(ApiVersions, versions, (context, request) => {
+    onApiVersions(context)
+    const { apiVersion } = context
     const { clientSoftwareName, clientSoftwareVersion } = request
     const hasValidSoftwareFields =
       SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)

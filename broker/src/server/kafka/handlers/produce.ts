@@ -32,6 +32,7 @@ import {
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { LeaderHints, resolveTopicName } from '../named-topic.ts'
+import { isSentAlone } from '../serial-producers.ts'
 import { type BatchRejection, copyIfBufferOversized, rejectionOf } from './produced-batch.ts'
 import { registerProducer } from './transactions.ts'
 
@@ -150,6 +151,7 @@ class RequestAppender {
         timeoutMs: this.#timeoutMs,
         awaitsElection: transactionalId === null,
         acceptsGap: true,
+        isSentAlone: rejection === null && isSentAlone(this.#context, records!),
       }
       if (rejection !== null) done(rejection)
       else {
@@ -160,7 +162,7 @@ class RequestAppender {
         else {
           // Such a client predates KIP-890, and keeps one epoch for all its transactions.
           const isTransactionV1 = this.#context.apiVersion < IMPLICIT_ADD_PARTITION_SINCE
-          const held = { transactionalId, topic, partition, batch, isTransactionV1 }
+          const held = { transactionalId, topic, partition, batch, isTransactionV1, isSentAlone: options.isSentAlone }
           this.#services.transactions.batches.holdUntilReady(this.#context, held, (error) => {
             if (error === null) append()
             else done({ kind: 'error', error })

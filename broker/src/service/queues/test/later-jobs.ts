@@ -154,7 +154,7 @@ export class DelayedJobsFixture {
     const written = { producerId: producerId!, producerEpoch: producerEpoch!, baseSequence: baseSequence!, recordCount }
     const check = this.#producers.check(written)
     if (check.kind === 'refused') throw new StratalogError(check.code, check.message)
-    if (check.kind === 'new') {
+    if (check.kind === 'new' || check.kind === 'unknown') {
       const baseOffset = this.enqueued.length
       for (const { value } of decodeBatchSync(batch)) {
         const job = { value: String(value), atMs: this.clock.nowMs() }
