@@ -2,6 +2,7 @@
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -25,6 +26,7 @@ public class KafkaClient {
         if (args[0].equals("write")) write(settings, args[2], Integer.parseInt(args[3]));
         else if (args[0].equals("resume")) resume(settings, args[2], args[3]);
         else if (args[0].equals("follow")) follow(settings, args[2], args[3]);
+        else if (args[0].equals("pipe")) pipe(settings, args[2], args.length > 3 ? args[3] : null);
         else read(settings, args[2], args[3]);
     }
 
@@ -72,6 +74,22 @@ public class KafkaClient {
             consumer.subscribe(List.of(topic));
             while (writer.isAlive()) {
                 for (ConsumerRecord<String, String> each : consumer.poll(Duration.ofMillis(100))) System.out.println("read " + each.value());
+            }
+        }
+    }
+
+    static void pipe(Properties settings, String topic, String transactionalId) throws Exception {
+        System.setProperty("log4j2.level", "OFF");
+        settings.putAll(Map.of("enable.idempotence", "true", "batch.size", "1", "linger.ms", "0"));
+        if (transactionalId != null) settings.put("transactional.id", transactionalId);
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            if (transactionalId != null) producer.initTransactions();
+            for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+                var values = Arrays.stream(lines.nextLine().split(" "));
+                if (transactionalId != null) producer.beginTransaction();
+                for (var sent : values.map(value -> producer.send(new ProducerRecord<>(topic, value))).toList()) sent.get();
+                if (transactionalId != null) producer.commitTransaction();
+                System.out.println("acked");
             }
         }
     }

@@ -82,10 +82,33 @@ def follow(group):
     consumer.close()
 
 
+def pipe(transactional_id=None):
+    settings = {"enable.idempotence": True, "batch.num.messages": 1, "sticky.partitioning.linger.ms": 0}
+    if transactional_id:
+        settings["transactional.id"] = transactional_id
+    producer = Producer({**connection, **settings})
+    if transactional_id:
+        producer.init_transactions()
+    for line in sys.stdin:
+        errors = []
+        if transactional_id:
+            producer.begin_transaction()
+        for value in line.split():
+            producer.produce(topic, value=value, on_delivery=lambda error, _: errors.append(error))
+        producer.flush()
+        if failures := [error for error in errors if error is not None]:
+            raise RuntimeError(failures[0])
+        if transactional_id:
+            producer.commit_transaction()
+        print("acked", flush=True)
+
+
 if mode == "write":
     write(int(rest[0]))
 elif mode == "follow":
     follow(rest[0])
+elif mode == "pipe":
+    pipe(*rest)
 elif mode == "resume":
     resume(rest[0])
 else:

@@ -1,5 +1,6 @@
 /** A command-line program that produces or consumes records with kafkajs; see README.md. */
 import { readFileSync } from 'node:fs'
+import { createInterface } from 'node:readline'
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs'
 
 const [mode, brokers, topic, ...modeArgs] = process.argv.slice(2)
@@ -38,5 +39,18 @@ async function read(groupId, count) {
   await consumer.disconnect()
 }
 
+async function pipe(transactionalId) {
+  const producer = kafka.producer({ idempotent: true, transactionalId })
+  await producer.connect()
+  for await (const line of createInterface({ input: process.stdin })) {
+    const transaction = transactionalId && (await producer.transaction())
+    await (transaction ?? producer).send({ topic, messages: line.split(' ').map((value) => ({ value })) })
+    await transaction?.commit()
+    console.log('acked')
+  }
+  await producer.disconnect()
+}
+
 if (mode === 'write') await write(Number(modeArgs[0]))
+else if (mode === 'pipe') await pipe(modeArgs[0])
 else await read(modeArgs[0], Number(modeArgs[1]))

@@ -2,6 +2,8 @@
  * Writes or reads with Stratalog's client, which takes its credentials from STRATALOG_TLS_CA, STRATALOG_USER and
  * STRATALOG_PASSWORD. See README.md.
  */
+import { createInterface } from 'node:readline'
+import { setImmediate } from 'node:timers/promises'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 
@@ -26,5 +28,20 @@ async function read(group, count) {
   }
 }
 
+async function pipe() {
+  await using producer = createProducer({ clientId: 'stratalog' })
+  for await (const line of createInterface({ input: process.stdin })) {
+    const sends = []
+    for (const value of line.split(' ')) {
+      sends.push(producer.send({ topic, value }))
+      // Sends in one tick would share a batch.
+      await setImmediate()
+    }
+    await Promise.all(sends)
+    console.log('acked')
+  }
+}
+
 if (mode === 'write') await write(Number(rest[0]))
+else if (mode === 'pipe') await pipe()
 else await read(rest[0], Number(rest[1]))

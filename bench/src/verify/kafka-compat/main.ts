@@ -2,10 +2,10 @@
  * `npm run test:kafka`: tests Kafka's clients and tools against Stratalog, and compares responses to individual requests
  * with those of Apache Kafka.
  *
- * Arguments select the parts: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`,
- * `rights` (authentication and ACLs), `schemas` (schema registry clients) and `engines` (systems built on Kafka, such
- * as Connect). Any other argument selects the checks whose names contain it. The argument `record` instead captures
- * the Kafka messages that the tests of proto/kafka use as fixtures.
+ * Arguments select the parts: `clients`, `sequences`, `secured`, `sessions`, `suites`, `tools`, `requests`,
+ * `differential`, `rights` (authentication and ACLs), `schemas` (schema registry clients) and `engines` (systems built on
+ * Kafka, such as Connect). Any other argument selects the checks whose names contain it. The argument `record` instead
+ * captures the Kafka messages that the tests of proto/kafka use as fixtures.
  */
 import { checkClients } from './clients.ts'
 import { compareRandomRequests } from './differential/compare.ts'
@@ -20,6 +20,7 @@ import { compareRequests } from './requests/compare.ts'
 import { checkSchemaClients } from './schemas/index.ts'
 import { checkSecured } from './secured/index.ts'
 import { checkSessions } from './secured/sessions.ts'
+import { checkSequences } from './sequences.ts'
 import { startApacheKafka, startSecuredStratalog, startStratalog } from './servers.ts'
 import { runSuites } from './suites.ts'
 import { compareTools } from './tools.ts'
@@ -28,6 +29,7 @@ type Part = (report: Report, isChosen: (name: string) => boolean) => Promise<voi
 
 const PARTS: Readonly<Record<string, Part>> = {
   clients: checkClients,
+  sequences: checkSequences,
   secured: checkSecured,
   sessions: checkSessions,
   suites: runSuites,
