@@ -2,8 +2,8 @@
  * A simulated idempotent producer. For each partition it sends batches in order to the leader, up to five at a time,
  * and retries unacknowledged batches indefinitely with the same sequence numbers.
  *
- * Like the real producer, it keeps only one batch in flight after startup or a failure, until a batch is acknowledged.
- * A broker accepts any sequence from an unknown producer, so a second batch could otherwise overtake the first.
+ * Like Kafka's Java producer, it keeps only one batch in flight after a failure, until a batch is acknowledged. Its first
+ * batches are sent together, so a later one arrives first if an earlier one is lost or rejected.
  */
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -48,8 +48,8 @@ export class PartitionProducer {
   #leaderId: number
   #connection: Connection = newConnection()
   #isBackingOff = false
-  /** Whether anything was acknowledged since the last failure. */
-  #hasAckSinceFailure = false
+  /** Whether nothing was acknowledged since the last failure. */
+  #isRetrying = false
   #closed = false
 
   constructor(clients: ClientHost, partition: ClientPartition, producer: ProducerName) {
@@ -68,6 +68,9 @@ export class PartitionProducer {
   produce(recordCount: number, valueBytes: number): void {
     if (this.#closed || this.#pending.length >= PENDING_MAX) return
     const baseSequence = this.#nextSequence
+    // The first batch goes to any broker. The leader may become known before that broker has responded.
+    if (baseSequence > 0 && this.#attempt === 0)
+      this.#leaderId = this.#clientHost.leaderOf(this.partition) ?? this.#leaderId
     this.#nextSequence += recordCount
     const bytes = this.#build(baseSequence, recordCount, valueBytes)
     this.#pending.push({ baseSequence, recordCount, bytes, attempt: -1 })
@@ -115,7 +118,7 @@ export class PartitionProducer {
 
   #sendPending(): void {
     if (this.#isBackingOff) return
-    for (const pending of this.#pending.slice(0, this.#hasAckSinceFailure ? IN_FLIGHT_MAX : 1)) {
+    for (const pending of this.#pending.slice(0, this.#isRetrying ? 1 : IN_FLIGHT_MAX)) {
       if (pending.attempt !== this.#attempt) this.#send(pending)
     }
   }
@@ -159,7 +162,7 @@ export class PartitionProducer {
       return
     }
     this.#pending = this.#pending.filter((each) => each !== pending)
-    this.#hasAckSinceFailure = true
+    this.#isRetrying = false
     const { baseSequence, recordCount } = pending
     const durability = outcome?.kind === 'ok' ? outcome.durability : 'fsynced'
     const values = this.#historyFields(baseSequence, recordCount)
@@ -176,7 +179,7 @@ export class PartitionProducer {
       return
     }
     this.#attempt++
-    this.#hasAckSinceFailure = false
+    this.#isRetrying = true
     this.#connection = newConnection()
     this.#leaderId =
       error?.leader?.leaderId ?? this.#clientHost.leaderOf(this.partition) ?? this.#clientHost.randomBrokerId()

@@ -288,6 +288,14 @@ export const MUTANTS: readonly Mutant[] = [
     LEADER_CHANGES,
   ),
   defineMutant(
+    'overtakes-first-batch',
+    'KAFKA-15591',
+    'partition/producer-state.ts',
+    '      if (batch.isTransactional !== true) return UNKNOWN_PRODUCER\n',
+    '      if (batch.isTransactional !== true) return NEW_BATCH\n',
+    { brokerCount: 3, topicCount: 1, partitionsPerTopic: 2, producerCount: 4, produceEveryMs: 2, faultyMs: 1000 },
+  ),
+  defineMutant(
     'freed-while-sent',
     'this project (frame-memory.ts)',
     'replication/disk-space-gate.ts',
