@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { enableRefCounting, leaveMemoryToGc, releaseMemory, retainMemory } from './frame-memory.ts'
+import { allocateFrame, enableRefCounting, leaveMemoryToGc, releaseMemory, retainMemory } from './frame-memory.ts'
 
 /** Two batches behind a header. */
 function adoptedBatches(): [Buffer, Buffer] {
@@ -32,4 +32,17 @@ test('memory that was not adopted is never freed', () => {
   retainMemory(batch)
   releaseMemory(batch)
   assert.equal(batch.length, 100)
+})
+
+test('only a frame is freed, however large the pool of the embedding program is', () => {
+  const { poolSize } = Buffer
+  Buffer.poolSize = 4 << 20
+  const [pooled, neighbour, frame] = [Buffer.allocUnsafe(100_000), Buffer.allocUnsafe(10), allocateFrame(100_000)]
+  Buffer.poolSize = poolSize
+  assert.equal(pooled.buffer, neighbour.buffer)
+  for (const batch of [pooled, frame.subarray(10)]) {
+    enableRefCounting(batch, batch.length)
+    releaseMemory(batch)
+  }
+  assert.deepEqual([pooled.length, neighbour.length, frame.length], [100_000, 10, 0])
 })

@@ -18,22 +18,35 @@
  */
 import { releaseArrayBuffer } from '@stratalog/proto'
 
-/**
- * Smaller frames are not counted. They may share their memory with other buffers, and freeing them early gains little.
- */
+/** Smaller frames are not counted, because freeing them early gains little. */
 export const REF_COUNTED_BYTES_MIN: number = 64 * 1024
 
 /** The reference count of each counted buffer: the sum of its batch lengths, each multiplied by its number of holds. */
 const heldBytes = new WeakMap<ArrayBufferLike, number>()
 
+/** The memory of the large frames from {@link allocateFrame}. */
+const frameBuffers = new WeakSet<ArrayBufferLike>()
+
 /**
- * Starts reference counting for a frame, with one hold on each batch for Raft.
- * @param frame must not share its memory with anything else.
+ * Returns uninitialized memory for an incoming frame. A large frame has memory of its own, whereas `Buffer.allocUnsafe`
+ * returns a slice of a shared pool up to a size that the embedding program can raise (`Buffer.poolSize`).
+ */
+export function allocateFrame(bytes: number): Buffer {
+  if (bytes < REF_COUNTED_BYTES_MIN) return Buffer.allocUnsafe(bytes)
+  const frame = Buffer.allocUnsafeSlow(bytes)
+  frameBuffers.add(frame.buffer)
+  return frame
+}
+
+/**
+ * Starts reference counting for a frame, with one hold on each batch for Raft. Memory that may contain anything else is
+ * left to the garbage collector.
+ * @param frame a view of a frame from {@link allocateFrame}, or a frame that fills its ArrayBuffer.
  * @param batchBytes the total size of the frame's batches. Once all batches are released, the rest of the frame must
  *   not be used either.
  */
-export function enableRefCounting(frame: Uint8Array, batchBytes: number): void {
-  heldBytes.set(frame.buffer, batchBytes)
+export function enableRefCounting({ buffer, length }: Uint8Array, batchBytes: number): void {
+  if (length === buffer.byteLength || frameBuffers.has(buffer)) heldBytes.set(buffer, batchBytes)
 }
 
 /** Adds a hold on a batch that is already held. */

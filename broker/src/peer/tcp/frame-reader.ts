@@ -5,7 +5,7 @@
  * Each frame gets its own Buffer, which the receiver may keep. The remainder of a large frame is read from the socket
  * directly into that Buffer, so almost no bulk data is copied.
  */
-import { REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
+import { allocateFrame } from '../../runtime/frame-memory.ts'
 import { FRAME_PREFIX_BYTES } from '../frame-codec.ts'
 
 /** Size limits, checked before any memory is allocated for a frame. */
@@ -75,9 +75,7 @@ export class FrameReader {
         if (this.#prefixFilledBytes < FRAME_PREFIX_BYTES) return null
         const problem = this.#checkPrefix()
         if (problem !== null) return problem
-        const bytes = this.#frameBytes()
-        // A large frame gets unpooled memory, so that it can be freed explicitly (see frame-memory.ts).
-        this.#frame = bytes < REF_COUNTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
+        this.#frame = allocateFrame(this.#frameBytes())
         this.#frameFilledBytes = 0
       }
       position = this.#fill(this.#frame, chunk, position)

@@ -9,6 +9,7 @@
  * data is rarely copied twice.
  */
 import { SIZE_BYTES } from '@stratalog/kafka'
+import { allocateFrame } from '../../runtime/frame-memory.ts'
 
 export interface RequestSizeLimits {
   /** Maximum size of a Produce request. */
@@ -115,7 +116,7 @@ export class RequestReader {
     const needed = this.#receivedBytes + count
     if (needed <= this.#request.length) return
     const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#bytesToPreallocate) : needed
-    const grown = Buffer.allocUnsafe(Math.min(size, wanted))
+    const grown = allocateFrame(Math.min(size, wanted))
     this.#request.copy(grown, 0, 0, this.#receivedBytes)
     this.#request = grown
   }

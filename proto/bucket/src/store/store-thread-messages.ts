@@ -16,10 +16,11 @@ export type StoreRequest =
 
 export type StoreResult = Uint8Array | ListPage | null
 
-/** Smaller buffers may share their ArrayBuffer with others, through Node's pool. */
-const TRANSFER_BYTES_MIN = 64 * 1024
-
-/** Returns the bytes in a form whose ArrayBuffer can be transferred; a copy unless `mayTransfer` is set. */
+/**
+ * Returns the bytes in a form whose ArrayBuffer can be transferred: a copy, unless `mayTransfer` is set and they cannot
+ * be a slice of Node's pool, whose size a program may have raised.
+ */
 export function transferable(bytes: Uint8Array, mayTransfer: boolean): Uint8Array<ArrayBuffer> {
-  return mayTransfer && bytes.length >= TRANSFER_BYTES_MIN ? (bytes as Uint8Array<ArrayBuffer>) : new Uint8Array(bytes)
+  const isUnpooled = bytes.length === bytes.buffer.byteLength || bytes.length >= Buffer.poolSize
+  return mayTransfer && isUnpooled ? (bytes as Uint8Array<ArrayBuffer>) : new Uint8Array(bytes)
 }

@@ -37,8 +37,13 @@ test('retries are reported, and send the original bytes even if the caller reuse
 
 test('mayTransfer moves a large buffer to the thread, but never a pooled one', async () => {
   const [large, small] = [Buffer.from(BODY), Buffer.from('small')]
-  await Promise.all([large, small].map((body) => store.put(`bytes-${body.length}`, body, { mayTransfer: true })))
-  assert.deepEqual([large.length, String(small)], [0, 'small'])
+  const { poolSize } = Buffer
+  Buffer.poolSize = 4 << 20
+  const pooled = Buffer.allocUnsafe(100_000).fill(1)
+  const puts = [large, small, pooled].map((body) => store.put(`bytes-${body.length}`, body, { mayTransfer: true }))
+  Buffer.poolSize = poolSize
+  await Promise.all(puts)
+  assert.deepEqual([large.length, String(small), pooled.length], [0, 'small', 100_000])
 })
 
 test('an error keeps its code, message, hint and metadata', async () => {
