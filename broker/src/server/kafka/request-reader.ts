@@ -5,8 +5,8 @@
  *  socket ── shared buffer ──► size known, bytes arrived: allocate the request ──► the rest is read directly into it
  * ```
  * Memory is allocated as bytes arrive, not for the announced size, so announcing a large size costs nothing. The buffer
- * grows by doubling. If the client has sent large requests before, a buffer of that size is allocated up front, so bulk
- * data is rarely copied twice.
+ * grows eightfold, in steps that end at the request's size, so at most a seventh of a request is copied again. If the
+ * client has sent large requests before, a buffer of that size is allocated up front.
  */
 import { SIZE_BYTES } from '@stratalog/kafka'
 import { allocateFrame } from '../../runtime/frame-memory.ts'
@@ -31,6 +31,7 @@ const API_KEY_BYTES = 2
 const DIRECT_READ_BYTES_MIN = 16 * 1024
 /** Limit on the up-front allocation for a connection that has sent large requests before. */
 const PREALLOCATED_BYTES_MAX = 1024 * 1024
+const GROWTH_FACTOR = 8
 
 export class RequestReader {
   /** They rise once the client has authenticated. */
@@ -45,7 +46,7 @@ export class RequestReader {
   #receivedBytes = 0
   #bytesToPreallocate = 0
 
-  /** @param canPreallocate whether memory may be allocated for bytes that have not arrived. */
+  /** @param canPreallocate whether a buffer may be allocated up front. */
   constructor(limits: RequestSizeLimits, canPreallocate: () => boolean, sink: RequestSink) {
     this.limits = limits
     this.#canPreallocate = canPreallocate
@@ -57,9 +58,9 @@ export class RequestReader {
     return this.#size !== null || this.#receivedSizeFieldBytes > 0
   }
 
-  /** Memory held by the request being received. */
+  /** Memory held by the request being received. The pages of a large buffer take none before they are written. */
   get heldBytes(): number {
-    return this.#request.length
+    return Math.max(this.#receivedBytes, Math.min(this.#request.length, PREALLOCATED_BYTES_MAX))
   }
 
   /**
@@ -115,8 +116,10 @@ export class RequestReader {
   #ensureCapacity(size: number, count: number): void {
     const needed = this.#receivedBytes + count
     if (needed <= this.#request.length) return
-    const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#bytesToPreallocate) : needed
-    const grown = allocateFrame(Math.min(size, wanted))
+    const wanted = this.#canPreallocate() ? Math.max(needed, this.#bytesToPreallocate) : needed
+    let capacity = size
+    while (capacity / GROWTH_FACTOR >= wanted) capacity = Math.ceil(capacity / GROWTH_FACTOR)
+    const grown = allocateFrame(capacity)
     this.#request.copy(grown, 0, 0, this.#receivedBytes)
     this.#request = grown
   }
