@@ -275,7 +275,9 @@ export function accepted(records: readonly MetadataRecord[], result: CommandResu
 export function findTopic(image: MetadataImage, name: string): TopicImage | StratalogError {
   return (
     image.topicsByName.get(name) ??
-    new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${JSON.stringify(name)}`, { topic: name })
+    StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${JSON.stringify(name)}`, {
+      topic: name,
+    })
   )
 }
 
@@ -285,7 +287,7 @@ export function findPartition(topic: TopicImage, partition: number): PartitionIm
   const hint = 'Check the partition number with `stratalog topic describe`.'
   return (
     topic.partitions[partition] ??
-    new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: topic.name, partition, hint })
+    StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: topic.name, partition, hint })
   )
 }
 

@@ -22,7 +22,7 @@ export function checkTopicName(name: string): StratalogError | null {
   const fault = invalidNameReason(name)
   return fault === null
     ? null
-    : new StratalogError('INVALID_TOPIC', `topic name ${quoted(name)} ${fault}`, { topic: name })
+    : StratalogError.withoutStack('INVALID_TOPIC', `topic name ${quoted(name)} ${fault}`, { topic: name })
 }
 
 /** Whether the topic is internal to the brokers. Clients cannot create, write to or delete such a topic. */
@@ -32,7 +32,7 @@ export function isInternalTopic(name: string): boolean {
 
 /** Returns the error for a client operation that is not allowed on an internal topic. */
 export function internalTopicError(name: string): StratalogError {
-  return new StratalogError('INVALID_TOPIC', `${name} is internal: the name is reserved for the brokers`, {
+  return StratalogError.withoutStack('INVALID_TOPIC', `${name} is internal: the name is reserved for the brokers`, {
     topic: name,
   })
 }

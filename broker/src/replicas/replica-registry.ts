@@ -138,7 +138,7 @@ export class ReplicaRegistry {
     const entry = this.#topics.get(topic)
     if (entry === undefined) {
       const text = `there is no topic ${JSON.stringify(topic.slice(0, 300))}`
-      return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
+      return StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
     }
     if (topicId !== undefined && topicId.length > 0 && !entry.topicId.equals(topicId)) {
       return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
@@ -567,5 +567,5 @@ function notAssignedError(entry: TopicEntry, topic: string, partition: number): 
     return new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
   }
   const text = `topic ${topic} has no partition ${partition}; it has ${entry.assignment.partitionCount}, numbered from 0`
-  return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
+  return StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
 }

@@ -155,7 +155,7 @@ export class ClassicRequests {
     if (!group.isUsed) return groupNotFound(groupId)
     if (group.members.size === 0) return describeClassic(groupId, group.classic ?? new ClassicGroup(group.epoch))
     const text = `group ${groupId} is not a classic group`
-    return new StratalogError('GROUP_ID_NOT_FOUND', text)
+    return StratalogError.withoutStack('GROUP_ID_NOT_FOUND', text)
   }
 
   #heartbeatMixed(pending: PendingRecords, identity: ClassicIdentity): Result<null> {

@@ -184,5 +184,5 @@ export function checkNotQueueGroup({ groupId, queues }: Group, topics: TopicCata
 }
 
 export function groupNotFound(groupId: string): StratalogError {
-  return new StratalogError('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
+  return StratalogError.withoutStack('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
 }

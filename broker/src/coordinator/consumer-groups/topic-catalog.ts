@@ -77,7 +77,7 @@ export function isPurged({ byId, retainedIds }: TopicCatalog, topicId: string): 
 export function checkPartition({ name, partitionCount }: TopicSummary, partition: number): StratalogError | null {
   if (Number.isInteger(partition) && partition >= 0 && partition < partitionCount) return null
   const text = `topic ${name} has no partition ${partition}; it has ${partitionCount}, numbered from 0`
-  return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
+  return StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
 }
 
 /** Whether a wildcard may match the topic. Internal topics match only patterns that contain their name. */

@@ -248,8 +248,8 @@ export class GroupCoordinator {
   #notCoordinator(partition: number | null): StratalogError {
     const { topic } = this.#hostedReplicas ?? {}
     if (topic === undefined || partition === null) {
-      return new StratalogError('NOT_COORDINATOR', 'this cluster has no groups yet: call FindCoordinator')
+      return StratalogError.withoutStack('NOT_COORDINATOR', 'this cluster has no groups yet: call FindCoordinator')
     }
-    return new StratalogError('NOT_COORDINATOR', undefined, { topic, partition })
+    return StratalogError.withoutStack('NOT_COORDINATOR', undefined, { topic, partition })
   }
 }

@@ -380,11 +380,15 @@ export class GroupApi {
         leaderId === null
           ? 'it currently has no coordinator'
           : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
-      throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${detail}`, {
-        cause: error,
-        leader: { leaderId, leaderEpoch, host, port },
-        metadata,
-      })
+      throw StratalogError.withoutStack(
+        'NOT_COORDINATOR',
+        `this broker does not coordinate group ${groupId}: ${detail}`,
+        {
+          cause: error,
+          leader: { leaderId, leaderEpoch, host, port },
+          metadata,
+        },
+      )
     }
   }
 }

@@ -37,14 +37,14 @@ const TOPIC_ID_BYTES = 16
 export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicRef): TopicSummary | StratalogError {
   if (topicId.length === 0) {
     const text = `there is no topic ${JSON.stringify(topic.slice(0, 300))}`
-    return topics.byName.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic })
+    return topics.byName.get(topic) ?? StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', text, { topic })
   }
   if (topicId.length !== TOPIC_ID_BYTES) {
     const text = `topic_id has ${topicId.length} bytes; it must have ${TOPIC_ID_BYTES}, or none`
     return invalidField('topic_id', text)
   }
   const id = topicIdToHex(topicId)
-  return topics.byId.get(id) ?? new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`)
+  return topics.byId.get(id) ?? StratalogError.withoutStack('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`)
 }
 
 /** Returns the partitions that exist, and an error result for each that does not. */

@@ -163,7 +163,7 @@ export class TopicLocator {
     if ('topicId' in reference) return topicsById.get(reference.topicId) ?? unknownTopicId(reference.topicId)
     const { name } = reference
     const unknown = (): StratalogError =>
-      checkTopicName(name) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
+      checkTopicName(name) ?? StratalogError.withoutStack('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
     return topicsByName.get(name) ?? unknown()
   }
 

@@ -75,5 +75,5 @@ export function unconfirmedError(subject: string): StratalogError {
 }
 
 export function unknownTopicId(topicId: string): StratalogError {
-  return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+  return StratalogError.withoutStack('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
 }
