@@ -68,7 +68,7 @@ export function fromErrorDetail(detail: ErrorDetailProperties, options: Stratalo
   const { topic, partition, ...metadata } = detail.metadata ?? {}
   return new StratalogError(
     isKnownError ? (reason as ErrorName) : 'UNKNOWN_SERVER_ERROR',
-    isKnownError ? (detail.message ?? undefined) : `${reason} (${detail.code}): ${detail.message}`,
+    isKnownError ? detail.message || undefined : `${reason} (${detail.code}): ${detail.message}`,
     {
       metadata,
       ...(topic === undefined ? {} : { topic }),

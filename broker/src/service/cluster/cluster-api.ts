@@ -272,7 +272,7 @@ export class ClusterApi {
     const { cluster, lookup, addresses, access } = this.#options
     const { topics, includeInternal, onlyProblems } = filter
     for (const name of topics) access.assert(context, 'describe', 'topic', name)
-    for (const name of topics) await lookup.topic(name)
+    for (const name of new Set(topics)) await lookup.topic(name)
     const [statuses, brokers] = await Promise.all([
       cluster.partitionStatuses(topics.length === 0 ? {} : { topics: new Set(topics) }),
       cluster.brokerStatuses(),

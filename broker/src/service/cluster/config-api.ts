@@ -34,8 +34,12 @@ export interface ConfigApiOptions extends ServiceContext {
   readonly revocations: Pick<RevocationGuard, 'check'>
 }
 
+const CACHED_DESCRIPTIONS_MAX = 100
+
 export class ConfigApi {
   readonly #options: ConfigApiOptions
+  /** Recent descriptions of topics, by the broker's settings and the topic's. Most topics have equal settings. */
+  readonly #descriptions = new WeakMap<readonly DescribedSetting[], Map<string, readonly DescribedSetting[]>>()
 
   constructor(options: ConfigApiOptions) {
     this.#options = options
@@ -288,7 +292,12 @@ export class ConfigApi {
 
   #describeTopic(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
     const brokerSettings = current(this.#options.brokerSettings)
-    return describeTopicSettings({ configs, brokerSettings, majority: quorumOf(replicationFactor) })
+    const majority = quorumOf(replicationFactor)
+    const cache = this.#descriptions.getOrInsertComputed(brokerSettings, () => new Map())
+    if (cache.size > CACHED_DESCRIPTIONS_MAX) cache.clear()
+    return cache.getOrInsertComputed(JSON.stringify([majority, ...configs]), () =>
+      describeTopicSettings({ configs, brokerSettings, majority }),
+    )
   }
 }
 

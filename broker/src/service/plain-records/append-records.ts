@@ -9,7 +9,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
+import { isStratalogError, partitionForKey, releaseArrayBuffer, StratalogError } from '@stratalog/proto'
 import { HEADER_COUNT_MAX, NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { findTopic } from '../../controller/commands.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
@@ -169,6 +169,8 @@ export class PlainAppender {
     budget.acquire(chargedBytes)
     const outcome = await new Promise<ProduceOutcome>((resolve) => partition.produce(batch, options, resolve))
     budget.release(chargedBytes)
+    // The builder allocated this memory, and nothing keeps a batch that is refused for its size, which may be 64 MiB.
+    if (outcome.kind === 'error' && outcome.error.code === 'MESSAGE_TOO_LARGE') releaseArrayBuffer(batch.buffer)
     return outcome.kind === 'error' ? { kind: 'error', error: errors.of(outcome.error) } : outcome
   }
 }

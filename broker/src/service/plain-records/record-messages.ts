@@ -2,7 +2,7 @@
  * Converts plain records (individual records rather than encoded batches) to and from the protobuf messages that gRPC
  * clients and peers use.
  */
-import { bufferOf, fromErrorDetail, nameOfCode, stratalog, toErrorDetail } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, nameOfCode, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
 import type { Acks, Durability } from '../../partition/produce-outcome.ts'
@@ -13,6 +13,10 @@ const v1 = stratalog.v1
 const { Isolation: IsolationEnum, OffsetAnchor, ReadClass } = v1
 /** The default limit on record bytes in a response. */
 const RESPONSE_BYTES_DEFAULT = 1024 * 1024
+/** Further records with the same error as an earlier one get it without its text. */
+const REPEATED_ERRORS_MAX = 10_000
+
+type ErrorDetail = ReturnType<typeof toErrorDetail>
 
 /** Errors: INVALID_REQUEST. */
 export function plainRecordsOf(message: stratalog.v1.ProduceRecordsRequest): PlainProduceRequest {
@@ -26,10 +30,18 @@ export function produceMessage(request: PlainProduceRequest): stratalog.v1.Produ
 }
 
 export function resultsMessage(results: readonly RecordResult[]): stratalog.v1.ProduceRecordsResponse.$Properties {
+  // The records of a batch share its error, whose text is a hundred times the size of a small record.
+  const details = new Map<StratalogError, ErrorDetail>()
+  let repeatedCount = 0
+  const detailOf = (error: StratalogError): ErrorDetail => {
+    const detail = details.get(error)
+    if (detail === undefined) return details.getOrInsertComputed(error, toErrorDetail)
+    return ++repeatedCount <= REPEATED_ERRORS_MAX ? detail : { ...detail, message: '', hint: '' }
+  }
   const acks = results.map(({ partition, offset, timestampMs, durability, error }) =>
     error === null
       ? { partition, offset, timestampMs, durability: DURABILITY[durability!] }
-      : { partition, offset, timestampMs, error: toErrorDetail(error) },
+      : { partition, offset, timestampMs, error: detailOf(error) },
   )
   return { acks }
 }

@@ -13,6 +13,9 @@ import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
 
 const ACL_ID_BYTES = 16
 
+/** The result of a deletion lists an ACL for each filter that matches it. */
+const REPEATED_MATCHES_MAX = 100_000
+
 export class AclApi {
   readonly #changes: SecurityChanges
   readonly #broker: Pick<ServiceContext, 'logger' | 'authorization'>
@@ -78,9 +81,18 @@ export class AclApi {
   ): Promise<(readonly Acl[] | StratalogError)[]> {
     const { acls } = await this.#changes.read(context, 'alter')
     if (this.#changes.wasApplied(options)) return items.map(() => [])
+    let matchCount = 0
     const found = items.map((item) => {
+      if (matchCount > acls.size + REPEATED_MATCHES_MAX) {
+        throw invalidField(
+          'filters',
+          `the filters overlap in more than ${REPEATED_MATCHES_MAX} ACLs, which is the limit`,
+        )
+      }
       try {
-        return matchingAcls(acls, read(item))
+        const matches = matchingAcls(acls, read(item))
+        matchCount += matches.length
+        return matches
       } catch (error) {
         if (!isStratalogError(error)) throw error
         return error

@@ -22,6 +22,7 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { TopicOrigin } from '../../metadata/topic-origin.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { current } from '../../runtime/live.ts'
+import { withoutExcessRepetitions } from '../../runtime/repeated-entries.ts'
 import { orThrow } from '../../runtime/result-or-error.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
@@ -369,7 +370,7 @@ export class TopicApi {
       topics:
         names.length === 0
           ? all().map(describe)
-          : names.map((name) => {
+          : withoutExcessRepetitions(names).map(({ entry: name }) => {
               const authorizationError = authorizer.authorizationError(name)
               return authorizationError === null ? describe(name) : failedDescription(name, authorizationError)
             }),
