@@ -6,6 +6,7 @@ import { type HostPort, parseHostPort, parseListeners } from './config/host-port
 import { parseOrigins } from './config/http-settings.ts'
 import { clientListeners } from './config/listener-security.ts'
 import type { BrokerConfig } from './config/load-config.ts'
+import { memoryShare } from './config/memory-limit.ts'
 import { requiresAuthentication } from './config/open-ports.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import type { Clock } from './runtime/clock.ts'
@@ -14,6 +15,7 @@ import { BrokerServer } from './server/broker-server.ts'
 import { DataConnections } from './server/data-connection/data-connections.ts'
 import { GrpcProtocol } from './server/grpc/grpc-protocol.ts'
 import { GrpcServer } from './server/grpc/grpc-server.ts'
+import { HandlerMemory } from './server/handler-memory.ts'
 import type { BrowserRules } from './server/http/browser-guard.ts'
 import { HttpProtocol } from './server/http/http-protocol.ts'
 import { kafkaHandlers } from './server/kafka/kafka-handlers.ts'
@@ -124,7 +126,8 @@ export function createBrokerServer(options: ClientServerOptions): ClientServer {
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
   if (requiresAuthentication(settings))
     port.requireAuthentication(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
-  const commonOptions = { port, clock, logger, onInvariantBroken }
+  const handlerMemory = new HandlerMemory(memoryShare('largeRequests', config.memoryLimitBytes))
+  const commonOptions = { port, handlerMemory, clock, logger, onInvariantBroken }
   const server = new GrpcServer({ ...commonOptions, logins: services.login, limits, calls })
   const dataConnections = new DataConnections(port, clock, settings['limits.fetch.outstanding.bytes'])
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.monotonicMs() })
@@ -192,12 +195,15 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
 
 /** Size limit for Kafka requests other than Produce. Such requests consist mostly of names; 100,000 of them fit. */
 const OTHER_REQUEST_BYTES_MAX = 8 * 1024 * 1024
+/** With its records, a response must stay below the 2 GiB that its size prefix can express. */
+const RESPONSE_BYTES_MAX = 1024 * 1024 * 1024
 
-function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits'] {
+function kafkaLimits({ settings, memoryLimitBytes }: BrokerConfig): KafkaProtocolOptions['limits'] {
   const produceBytesMax = settings['socket.request.max.bytes']
   return {
     produceBytesMax,
     otherBytesMax: Math.min(produceBytesMax, OTHER_REQUEST_BYTES_MAX),
+    responseBytesMax: Math.min(RESPONSE_BYTES_MAX, memoryShare('response', memoryLimitBytes)),
     arrivingBytesMax: () => settings['limits.produce.in.flight.bytes'],
     idleMs: settings['connections.max.idle.ms'],
     stallMs: settings['limits.write.stall.ms'],

@@ -45,11 +45,18 @@ export function budgetScaleOf(limitBytes: number | null): number {
 }
 
 /** The parts of the memory limit for state that grows with the load. */
-const SHARES = { persistBacklog: 1 / 8, producers: 1 / 12, openJobs: 1 / 8, retryingJobs: 1 / 4 }
+const SHARES = {
+  persistBacklog: 1 / 8,
+  producers: 1 / 12,
+  openJobs: 1 / 8,
+  retryingJobs: 1 / 4,
+  largeRequests: 1 / 8,
+  response: 1 / 4,
+}
 
 /** Returns a part of the memory limit in bytes. Without a limit, it is that part of 4 GiB. */
 export function memoryShare(
-  name: 'persistBacklog' | 'producers' | 'openJobs' | 'retryingJobs',
+  name: 'persistBacklog' | 'producers' | 'openJobs' | 'retryingJobs' | 'largeRequests' | 'response',
   limitBytes: number = 2 * AMPLE_LIMIT_BYTES,
 ): number {
   return limitBytes * SHARES[name]

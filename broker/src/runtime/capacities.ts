@@ -32,6 +32,11 @@ const TABLE = {
     limit: '`limits.fetch.outstanding.bytes`',
     effect: 'reads [wait](#memory-for-reads), and then fail with `OVERLOADED`',
   },
+  'large-requests': {
+    subject: 'memory for large requests that are being handled',
+    limit: 'an eighth of the memory limit, and one request that needs more than half of that',
+    effect: 'Kafka and gRPC requests [wait](#memory-for-requests); HTTP requests fail with `OVERLOADED`',
+  },
   'uncommitted-bytes': {
     subject: 'uncommitted bytes of a partition',
     limit: '`limits.partition.uncommitted.bytes`',

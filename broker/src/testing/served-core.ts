@@ -72,6 +72,7 @@ export async function startServedCore(
     limits: {
       produceBytesMax: 100 * MIB,
       otherBytesMax: MIB,
+      responseBytesMax: 2 ** 30,
       arrivingBytesMax: 16 * MIB,
       idleMs: 600_000,
       stallMs: 60_000,

@@ -10,7 +10,7 @@ export {
   readRequestHeader,
   SIZE_BYTES,
 } from './wire/frame.ts'
-export { KafkaMessageError } from './wire/message-error.ts'
+export { KafkaMessageError, MessageTooLargeError } from './wire/message-error.ts'
 export { type Api, type Draft, isIn, type MessageType, NO_UUID, type VersionRange } from './wire/message-type.ts'
 export { KafkaReader } from './wire/reader.ts'
 export { EncodedOnce, KafkaWriter } from './wire/writer.ts'

@@ -54,6 +54,8 @@ export interface KafkaContext extends RequestContext {
   /** The connection's share sessions. */
   readonly shareSessions: ShareSessions
   readonly apiVersion: number
+  /** Maximum size of the response, without its records. */
+  readonly responseBytesMax: number
   /** Calls `listener` when the response was flushed or dropped, after which its buffers can be reused. */
   onSent(listener: () => void): void
   /** Throttles the client for at least `waitMs` after this request's response. */

@@ -18,6 +18,7 @@ import { isEventLoopBusy } from '../../runtime/event-loop-load.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
+import type { HandlerMemory } from '../handler-memory.ts'
 import { endConnection } from '../port/port-connection.ts'
 import { type ArrivingRequest, COUNTED_BYTES_MIN, type RequestMemory } from '../request-memory.ts'
 import type { ApiTable } from './handler.ts'
@@ -31,6 +32,8 @@ import { RequestReader, type RequestSizeLimits } from './request-reader.ts'
 import { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaLimits extends RequestSizeLimits {
+  /** Maximum size of a response, without its records. */
+  readonly responseBytesMax: number
   /** Time without requests after which a connection is closed. */
   readonly idleMs: number
   /** Timeout for a client that reads no responses or stalls within a request. */
@@ -43,6 +46,7 @@ export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 
   readonly apis: ApiTable
   readonly limits: KafkaLimits
   readonly requestMemory: RequestMemory
+  readonly handlerMemory: HandlerMemory
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: Pick<Logger, 'debug'>
   readonly toClientError: ErrorConverter
@@ -106,7 +110,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#options = options
     const { limits, requestMemory, clock, toClientError } = options
     this.#quotaPause = new QuotaPause(clock, () => this.#advance())
-    this.#queue = new RequestQueue(this, toClientError)
+    this.#queue = new RequestQueue(this, options.handlerMemory, toClientError)
     this.#gatherer = new ProduceGatherer({
       waitMs: limits.produceGatherMs,
       clock,
@@ -152,7 +156,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   get isPausedByBroker(): boolean {
-    return this.#isWaitingForBudget
+    return this.#isWaitingForBudget || this.#queue.isWaitingForMemory
   }
 
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void {
@@ -260,7 +264,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     }
     const { apis } = this.#options
     const handler = apis.find(header)
-    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, header)
+    const request = this.#newRequest(header)
     if (handler === null) {
       const errorResponse = apis.unsupportedVersionResponse(header)
       if (errorResponse === null)
@@ -274,6 +278,11 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return !this.#isDraining
   }
 
+  #newRequest(header: RequestHeader): KafkaRequest {
+    const { responseBytesMax } = this.#options.limits
+    return new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, header, responseBytesMax)
+  }
+
   #enqueue(request: KafkaRequest): void {
     this.#gatherer.flush()
     if (!this.#isEnding) this.#queue.add(request)
@@ -283,7 +292,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #onRawSaslToken(bytes: Buffer): boolean {
     if (this.#authenticator.isBusy)
       return this.#closeAfterResponses('a SASL message before the response to the previous one')
-    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, NO_HEADER)
+    const request = this.#newRequest(NO_HEADER)
     const complete = (outcome: RequestOutcome): void => {
       request.outcome = outcome
       this.#advance()
@@ -298,7 +307,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   /** Closes the connection after the responses to earlier requests. */
   #closeAfterResponses(closeReason: string, isExpected = false): false {
     this.#stopReading()
-    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, NO_HEADER)
+    const request = this.#newRequest(NO_HEADER)
     request.outcome = { closeReason, isExpected }
     this.#enqueue(request)
     return false

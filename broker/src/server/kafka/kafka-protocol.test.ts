@@ -4,10 +4,13 @@ import { type TestContext, test } from 'node:test'
 import { ApiVersions, encodeRequest, Fetch, Heartbeat, Metadata, Produce, SIZE_BYTES } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
+import { onCapacityReached } from '../../runtime/capacities.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
+import { FetchMemory } from '../../runtime/fetch-memory.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { disabledAuthentication } from '../../testing/authentication.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
+import { HandlerMemory } from '../handler-memory.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { type KafkaHandler, kafkaHandler } from './handler.ts'
 import { apiVersionsHandler } from './handlers/features.ts'
@@ -27,19 +30,25 @@ async function start(
   }: Partial<KafkaProtocolOptions['limits']> & { produceInFlightBytes?: number } = {},
 ) {
   const logger = createLogger({ level: 'silent', brokerId: 1 })
-  const port = new ClientPort({ connectionsMax: 100, produceInFlightBytes, fetchOutstandingBytes: MIB }, logger)
+  const fetchMemory = new FetchMemory(8 * MIB)
+  const port = new ClientPort(
+    { connectionsMax: 100, produceInFlightBytes, fetchOutstandingBytes: MIB, fetchMemory },
+    logger,
+  )
   const protocol = new KafkaProtocol({
     port,
     handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 })],
     limits: {
       produceBytesMax: 100 * MIB,
       otherBytesMax: MIB,
+      responseBytesMax: 2 ** 30,
       arrivingBytesMax: 64 * MIB,
       idleMs: IDLE_MS,
       stallMs: 60_000,
       produceGatherMs: 5,
       ...limits,
     },
+    handlerMemory: new HandlerMemory(MIB),
     authentication: disabledAuthentication(),
     clock: SYSTEM_CLOCK,
     logger,
@@ -58,7 +67,7 @@ async function start(
     t.after(() => client[Symbol.dispose]())
     return client
   }
-  return { port, protocol, connect }
+  return { port, protocol, connect, fetchMemory }
 }
 
 /** A handler whose responses the test supplies, in any order. */
@@ -409,4 +418,58 @@ test('a gathered Produce request gets its response when the broker shuts down', 
   gate.open('p3')
   await held
   assert.equal(await drained, true)
+})
+
+const metadataOf = (name: string, count: number) => ({ topics: Array.from({ length: count }, () => ({ name })) })
+
+test('large requests are handled one after another, also past a client that leaves, and small ones pass', async (t) => {
+  const gate = new Gate()
+  const handler = kafkaHandler(Metadata, [0, 13], async (_, { topics }) => {
+    await gate.pass(topics![0]!.name!)
+    return { controllerId: topics!.length }
+  })
+  const { connect, port } = await start(t, [handler])
+  const waiting: string[] = []
+  t.after(onCapacityReached((name) => waiting.push(name)))
+  const [first, leaving, second, small] = await Promise.all([connect(), connect(), connect(), connect()])
+  const responses = [first.call(Metadata, 9, metadataOf('first', 2000))]
+  await until(() => gate.begun.length === 1, 'the first request')
+  leaving.call(Metadata, 9, metadataOf('leaving', 2000)).catch(() => undefined)
+  await until(() => waiting.length === 1, 'a waiting request')
+  responses.push(second.call(Metadata, 9, metadataOf('second', 3000)), small.call(Metadata, 9, metadataOf('small', 1)))
+  await until(() => waiting.length === 2 && gate.begun.length === 2, 'the small request')
+  assert.deepEqual(gate.begun, ['first', 'small'])
+  leaving.socket.resetAndDestroy()
+  for (const name of ['small', 'first', 'leaving', 'second']) {
+    // A connection that is not being read may not notice its end.
+    await until(() => gate.begun.includes(name) || (name === 'leaving' && port.size === 3), name)
+    if (gate.begun.includes(name)) gate.open(name)
+  }
+  const counts = (await Promise.all(responses)).map(({ controllerId }) => controllerId)
+  assert.deepEqual(counts, [2000, 3000, 1])
+})
+
+test('a large response waits for fetch memory, and one above the limit closes the connection', async (t) => {
+  const handler = kafkaHandler(Metadata, [0, 13], (_, { topics }) => metadataOf('n'.repeat(10_000), topics!.length))
+  const { connect, fetchMemory } = await start(t, [handler], { responseBytesMax: 4 * MIB })
+  const client = await connect()
+  fetchMemory.charge(8 * MIB)
+  assert.equal((await client.call(Metadata, 9, metadataOf('t', 10))).topics.length, 10)
+  const large = client.call(Metadata, 9, metadataOf('t', 300))
+  await until(() => fetchMemory.waitingCount === 1, 'the waiting response')
+  fetchMemory.charge(-8 * MIB)
+  assert.deepEqual(new Set((await large).topics.map(({ name }) => name)), new Set(['n'.repeat(10_000)]))
+  await assert.rejects(client.call(Metadata, 9, metadataOf('t', 500)))
+  await until(() => fetchMemory.usedBytes === 0, 'the release of the memory')
+})
+
+test('a name may not be repeated in the results of more partitions than the longest topic name allows', async (t) => {
+  const { connect } = await start(t, [kafkaHandler(Produce, [0, 13], () => ({}), { isPipelined: true })])
+  const client = await connect()
+  const requestOf = (nameLength: number, count: number) => ({
+    acks: -1,
+    topicData: [{ name: 'n'.repeat(nameLength), partitionData: Array(count).fill({ index: 0 }) }],
+  })
+  await client.call(Produce, PRODUCE_VERSION, requestOf(249, 99_999))
+  await assert.rejects(client.call(Produce, PRODUCE_VERSION, requestOf(30_000, 2000)))
 })

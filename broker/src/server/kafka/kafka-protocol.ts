@@ -13,6 +13,7 @@ import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import { endsWithin, type ProtocolServer } from '../broker-server.ts'
+import { HandlerMemory } from '../handler-memory.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import { RequestMemory } from '../request-memory.ts'
 import type { KafkaHandler } from './handler.ts'
@@ -25,6 +26,8 @@ export interface KafkaProtocolOptions {
   readonly handlers: readonly KafkaHandler[]
   readonly authentication: AuthenticationApi
   readonly limits: KafkaLimits & { readonly arrivingBytesMax: Live<number> }
+  /** Shared by all protocols. Default: a private one. */
+  readonly handlerMemory?: HandlerMemory
   readonly clock: Clock
   readonly logger: Logger
   readonly onInvariantBroken: (error: InvariantError) => void
@@ -37,7 +40,8 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   #rejectedRequestCount = 0
   #isDraining = false
 
-  constructor({ port, handlers, authentication, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
+  constructor(options: KafkaProtocolOptions) {
+    const { port, handlers, authentication, limits, clock, logger, onInvariantBroken } = options
     this.#requestMemory = new RequestMemory(limits.arrivingBytesMax, clock)
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
@@ -55,6 +59,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
       toClientError,
       onRefused,
       requestMemory: this.#requestMemory,
+      handlerMemory: options.handlerMemory ?? new HandlerMemory(),
     }
     port.serve('kafka', this)
   }

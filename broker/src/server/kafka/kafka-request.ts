@@ -22,6 +22,7 @@ export class KafkaRequest implements KafkaContext {
   readonly clientId: string
   readonly apiVersion: number
   readonly correlationId: number
+  readonly responseBytesMax: number
   readonly deadlineMs: number | null = null
   /** Whether the client understands the mutation quota error; see `KafkaHandler.quotaErrorsSince`. */
   acceptsQuotaErrors = false
@@ -44,7 +45,9 @@ export class KafkaRequest implements KafkaContext {
     authenticator: KafkaAuthenticator,
     shareSessions: ShareSessions,
     { clientId, apiVersion, correlationId }: Pick<RequestHeader, 'clientId' | 'apiVersion' | 'correlationId'>,
+    responseBytesMax: number,
   ) {
+    this.responseBytesMax = responseBytesMax
     this.connection = connection
     this.authenticator = authenticator
     this.shareSessions = shareSessions

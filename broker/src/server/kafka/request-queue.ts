@@ -3,10 +3,14 @@
  *
  * A pipelined request (Produce) starts on arrival. Any other starts once all earlier ones have completed, because
  * clients rely on seeing the effects of their earlier requests.
+ *
+ * A large request waits for {@link HandlerMemory} before its handler starts. A large response waits for fetch memory
+ * before it is encoded, and holds it until the client has read it.
  */
-import { encodeResponse, KafkaMessageError, readRequest } from '@stratalog/kafka'
+import { encodeResponse, KafkaMessageError, MessageTooLargeError, readRequest } from '@stratalog/kafka'
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { ErrorConverter } from '../../runtime/client-error.ts'
+import { type HandlerMemory, handlingBytes, type Release } from '../handler-memory.ts'
 import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
 
@@ -37,15 +41,24 @@ export interface ResponseSink {
   end(reason: string): void
 }
 
+type Response = Awaited<ReturnType<KafkaHandler['handle']>>
+
+/** Responses up to this size are not counted, because the limit on connections bounds their total. */
+const UNCOUNTED_RESPONSE_BYTES_MAX = 1024 * 1024
+
 export class RequestQueue {
+  /** Whether the first request waits for memory before it can start. */
+  isWaitingForMemory = false
   readonly #sink: ResponseSink
+  readonly #memory: HandlerMemory
   readonly #toClientError: ErrorConverter
   #requests: KafkaRequest[] = []
   #waitingBytes = 0
   #isAdvancing = false
   #isClosed = false
 
-  constructor(sink: ResponseSink, toClientError: ErrorConverter) {
+  constructor(sink: ResponseSink, memory: HandlerMemory, toClientError: ErrorConverter) {
+    this.#memory = memory
     this.#sink = sink
     this.#toClientError = toClientError
   }
@@ -74,7 +87,7 @@ export class RequestQueue {
     if (this.#isAdvancing) return
     this.#isAdvancing = true
     for (let first = this.#requests[0]; first !== undefined; first = this.#requests[0]) {
-      if (first.undecoded !== null && !this.#sink.isFull) this.#begin(first)
+      if (first.undecoded !== null && !this.#sink.isFull && !this.isWaitingForMemory) this.#begin(first)
       if (first.outcome === undefined) break
       this.#requests.shift()
       this.#sendOutcome(first)
@@ -95,7 +108,8 @@ export class RequestQueue {
     }
   }
 
-  #begin(request: KafkaRequest): void {
+  /** @param admitted the memory for which the request has waited. */
+  #begin(request: KafkaRequest, admitted: Release | null = null): void {
     const { handler, reader, bytes } = request.undecoded!
     request.undecoded = null
     request.acceptsQuotaErrors = request.apiVersion >= handler.quotaErrorsSince
@@ -103,44 +117,115 @@ export class RequestQueue {
     const closeReason = this.#sink.closeReasonFor(request, handler.api.key)
     if (closeReason !== null) {
       request.outcome = { closeReason, isExpected: true }
+      admitted?.()
       return
     }
     if (handler.mayWait) request.authorization = request.authenticator.watchRequest(request)
+    let release = admitted
     try {
+      const { position } = reader
       const message = readRequest(handler.api, request.apiVersion, reader, { ignoresRest: true })
-      const response = handler.handle(request, message)
-      if (response instanceof Promise) {
-        response.then(
-          (resolved) => {
-            this.#complete(request, handler, resolved)
-            this.#sink.resume()
-          },
-          (error) => {
-            this.#fail(request, handler, error)
-            this.#sink.resume()
-          },
-        )
-      } else {
-        this.#complete(request, handler, response)
+      // Writes have their own budget. A request that waits for other clients could keep them from starting.
+      if (!handler.isPipelined && !handler.mayWait) {
+        const neededBytes = handlingBytes(bytes, reader.itemCount)
+        release ??= this.#memory.tryAdmit(neededBytes)
+        if (release === null) {
+          request.undecoded = { handler, reader: reader.from(position), bytes }
+          this.#beginWhenAdmitted(request, neededBytes)
+          return
+        }
       }
+      this.#completeWith(request, handler, handler.handle(request, message), release)
     } catch (error) {
       this.#fail(request, handler, error)
+      release?.()
     }
   }
 
-  #complete(request: KafkaRequest, { api }: KafkaHandler, response: Awaited<ReturnType<KafkaHandler['handle']>>): void {
+  #beginWhenAdmitted(request: KafkaRequest, neededBytes: number): void {
+    this.isWaitingForMemory = true
+    this.#waitingBytes += request.undecoded!.bytes
+    void this.#memory.admit(neededBytes).then((release) => {
+      this.isWaitingForMemory = false
+      if (this.#isClosed) release()
+      else this.#begin(request, release)
+      this.#sink.resume()
+    })
+  }
+
+  #completeWith(
+    request: KafkaRequest,
+    handler: KafkaHandler,
+    response: Response | Promise<Response>,
+    release: Release | null,
+  ): void {
+    const finish = (): void => {
+      release?.()
+      this.#sink.resume()
+    }
+    const onFailure = (error: unknown): void => {
+      this.#fail(request, handler, error)
+      finish()
+    }
+    if (response instanceof Promise) {
+      response.then((resolved) => {
+        const encoding = this.#complete(request, handler, resolved)
+        if (encoding === null) finish()
+        else encoding.then(finish, onFailure)
+      }, onFailure)
+      return
+    }
+    const encoding = this.#complete(request, handler, response)
+    if (encoding === null) release?.()
+    else encoding.then(finish, onFailure)
+  }
+
+  /** Sets the request's outcome. Returns a promise if the response is large, and has to wait for memory first. */
+  #complete(request: KafkaRequest, { api, mayWait }: KafkaHandler, response: Response): Promise<void> | null {
     if (this.#isClosed) {
       request.markSent()
-      return
+      return null
     }
     const throttleTimeMs = this.#sink.throttle(request)
     const message = response === null || throttleTimeMs === 0 ? response : { ...response, throttleTimeMs }
+    // A fetch holds fetch memory already, so it must not wait for more.
+    const bytesMax = mayWait ? request.responseBytesMax : UNCOUNTED_RESPONSE_BYTES_MAX
     try {
       request.outcome =
-        message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message)
+        message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message, bytesMax)
     } catch (error) {
-      request.outcome = { closeReason: this.#toClientError(error, `encoding the response to ${api.name}`).message }
+      if (error instanceof MessageTooLargeError && !mayWait) return this.#encodeLarge(request, api, message!)
+      this.#failEncoding(request, api, error)
     }
+    return null
+  }
+
+  async #encodeLarge(request: KafkaRequest, api: KafkaHandler['api'], message: NonNullable<Response>): Promise<void> {
+    const reservation = request.connection.fetchAccount.open()
+    request.onSent(() => reservation.release())
+    // Readers are admitted in groups, so an earlier one may have taken the memory by the time that this one runs.
+    do {
+      if (!(await reservation.wait(Number.POSITIVE_INFINITY, request.signal)) || this.#isClosed) {
+        request.markSent()
+        return
+      }
+    } while (!reservation.tryAdd(request.responseBytesMax, true))
+    reservation.remove(request.responseBytesMax)
+    try {
+      const pieces = encodeResponse(api, request.apiVersion, request.correlationId, message, request.responseBytesMax)
+      for (const { length } of pieces) reservation.add(length)
+      request.outcome = pieces
+    } catch (error) {
+      this.#failEncoding(request, api, error)
+    }
+    reservation.markSending()
+  }
+
+  #failEncoding(request: KafkaRequest, { name }: KafkaHandler['api'], error: unknown): void {
+    const task = `encoding the response to ${name}`
+    const closeReason =
+      error instanceof MessageTooLargeError ? `${task}: ${error.message}` : this.#toClientError(error, task).message
+    request.outcome = { closeReason }
   }
 
   #fail(request: KafkaRequest, { api }: KafkaHandler, error: unknown): void {

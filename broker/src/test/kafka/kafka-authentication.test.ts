@@ -44,6 +44,7 @@ async function start(t: TestContext, rules: Partial<AuthenticationRules> = {}, n
     limits: {
       produceBytesMax: 100 * MIB,
       otherBytesMax: 8 * MIB,
+      responseBytesMax: 2 ** 30,
       arrivingBytesMax: 64 * MIB,
       idleMs: 60_000,
       stallMs: 60_000,

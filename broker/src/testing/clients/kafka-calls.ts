@@ -63,6 +63,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
     shareSessions: new ShareSessions(),
     clientId: clientId ?? '',
     apiVersion,
+    responseBytesMax: 2 ** 30,
     deadlineMs: null,
     signal: new AbortController().signal,
     onSent: () => undefined,

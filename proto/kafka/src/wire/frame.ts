@@ -52,15 +52,19 @@ export function readRequest<Request>(
   return message
 }
 
-/** Encodes a response frame as a list of byte arrays. Large `bytes` fields of the message are not copied. */
+/**
+ * Encodes a response frame as a list of byte arrays. Large `bytes` fields of the message are not copied.
+ * @param bytesMax as for {@link KafkaWriter}.
+ */
 export function encodeResponse<Response>(
   { key, name, response }: Pick<Api<unknown, Response>, 'key' | 'name' | 'response'>,
   version: number,
   correlationId: number,
   message: Draft<Response>,
+  bytesMax?: number,
 ): Uint8Array[] {
   checkVersion(name, response.versions, version)
-  const writer = new KafkaWriter()
+  const writer = new KafkaWriter(bytesMax)
   writer.int32(0)
   writer.int32(correlationId)
   if (key !== API_VERSIONS_KEY && isIn(response.flexible, version)) writer.uvarint(0)

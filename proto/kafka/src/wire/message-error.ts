@@ -2,3 +2,6 @@
 export class KafkaMessageError extends Error {
   override readonly name = 'KafkaMessageError'
 }
+
+/** A message exceeds the size limit of its writer. */
+export class MessageTooLargeError extends KafkaMessageError {}

@@ -10,6 +10,11 @@ type ReadItem<Item> = (reader: KafkaReader, version: number) => Item
 
 /** Limits the array items of a whole message, because a decoded item takes many times the memory of its encoding. */
 const ITEMS_MAX = 1_000_000
+/**
+ * Limits the names of a message, each counted once for every item that is listed under it. Results and errors repeat
+ * the name of a topic for each of its partitions. The longest topic name with 100,000 partitions fits.
+ */
+const REPEATED_NAME_BYTES_MAX = 32 * 1024 * 1024
 /** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff
 const NO_BYTES: Buffer = Buffer.alloc(0)
@@ -21,13 +26,27 @@ export class KafkaReader {
   isFlexible = false
   readonly #bytes: Buffer
   #position: number
-  #remainingItemCount: number
+  readonly #itemsMax: number
+  #itemCount = 0
+  /** The longest string so far in the array items that are being read; null outside of any. */
+  #nameBytes: number | null = null
+  #repeatedNameBytes = 0
   #tagEnd = 0
 
   constructor(bytes: Buffer, position = 0, itemsMax: number = ITEMS_MAX) {
     this.#bytes = bytes
     this.#position = position
-    this.#remainingItemCount = itemsMax
+    this.#itemsMax = itemsMax
+  }
+
+  /** The array items that were read so far. */
+  get itemCount(): number {
+    return this.#itemCount
+  }
+
+  /** Returns a new reader of the same bytes. */
+  from(position: number): KafkaReader {
+    return new KafkaReader(this.#bytes, position, this.#itemsMax)
   }
 
   get position(): number {
@@ -132,10 +151,14 @@ export class KafkaReader {
     if (count < 0) return this.#checkedNull(count)
     // Every item takes at least one byte.
     if (count > this.bytesLeft) throw this.#error(`an array of ${count} items in ${this.bytesLeft} bytes`)
-    if (count > this.#remainingItemCount) throw this.#error('the arrays of the message have too many items')
-    this.#remainingItemCount -= count
+    this.#countItems(count)
+    const outerNameBytes = this.#nameBytes
     const items: Item[] = []
-    for (let index = 0; index < count; index++) items.push(read(this, version))
+    for (let index = 0; index < count; index++) {
+      this.#nameBytes = outerNameBytes ?? 0
+      items.push(read(this, version))
+    }
+    this.#nameBytes = outerNameBytes
     return items
   }
 
@@ -178,7 +201,19 @@ export class KafkaReader {
     }
   }
 
+  #countItems(count: number): void {
+    this.#itemCount += count
+    if (this.#itemCount > this.#itemsMax) {
+      throw this.#error(`the arrays of the message have too many items; the limit is ${this.#itemsMax}`)
+    }
+    this.#repeatedNameBytes += count * (this.#nameBytes ?? 0)
+    if (this.#repeatedNameBytes > REPEATED_NAME_BYTES_MAX) {
+      throw this.#error(`names times the items listed under them exceed ${REPEATED_NAME_BYTES_MAX} bytes`)
+    }
+  }
+
   #text(length: number): string {
+    if (this.#nameBytes !== null && length > this.#nameBytes) this.#nameBytes = length
     if (length > STRING_BYTES_MAX) throw this.#error(`a string of ${length} bytes; the limit is ${STRING_BYTES_MAX}`)
     const at = this.#consume(length)
     const text = this.#bytes.toString('utf8', at, at + length)

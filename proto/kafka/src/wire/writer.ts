@@ -2,12 +2,14 @@
  * Writes the types of the Kafka protocol as a list of byte arrays, called pieces. Small fields are copied into a
  * growing buffer. A large bytes field becomes a piece of its own, without a copy.
  */
-import { KafkaMessageError } from './message-error.ts'
+import { KafkaMessageError, MessageTooLargeError } from './message-error.ts'
 
 type WriteItem<Item> = (writer: KafkaWriter, version: number, item: Item) => void
 export type Pieces = Uint8Array | readonly Uint8Array[]
 
 const INITIAL_BYTES = 512
+/** A buffer stops doubling at this size, and a new one follows it. */
+const BUFFER_BYTES_MAX = 1024 * 1024
 /** Bytes fields up to this size are copied, because that is cheaper than a separate piece. */
 const COPIED_BYTES_MAX = 1024
 /** Kafka rejects longer strings, even where the encoding allows them. */
@@ -52,6 +54,16 @@ export class KafkaWriter {
   readonly #pieces: Uint8Array[] = []
   #piecesLength = 0
   #taggedFieldDepth = 0
+  readonly #bytesMax: number
+  #uncountedBytes = 0
+
+  /**
+   * @param bytesMax the size above which writing fails with MessageTooLargeError. Bytes that are given in pieces, as
+   * records are, do not count.
+   */
+  constructor(bytesMax: number = Number.POSITIVE_INFINITY) {
+    this.#bytesMax = bytesMax
+  }
 
   /** Bytes written so far. */
   get length(): number {
@@ -60,6 +72,7 @@ export class KafkaWriter {
 
   /** @returns all that was written, in order. The writer must not be used afterwards. */
   finish(): Uint8Array[] {
+    this.#checkSize()
     this.#flushToPieces()
     return this.#pieces
   }
@@ -146,7 +159,10 @@ export class KafkaWriter {
     }
     const pieces = value instanceof Uint8Array ? [value] : value
     this.#writeLength(pieces.reduce((sum, { length }) => sum + length, 0))
-    for (const piece of pieces) this.#append(piece)
+    for (const piece of pieces) {
+      if (pieces === value) this.#uncountedBytes += piece.length
+      this.#append(piece)
+    }
   }
 
   array<Item>(items: readonly Item[] | null, version: number, write: WriteItem<Item>): void {
@@ -186,6 +202,12 @@ export class KafkaWriter {
     this.#flushToPieces()
     this.#pieces.push(bytes)
     this.#piecesLength += bytes.length
+    this.#checkSize()
+  }
+
+  #checkSize(): void {
+    if (this.length - this.#uncountedBytes <= this.#bytesMax) return
+    throw new MessageTooLargeError(`the message has more than ${this.#bytesMax} bytes, which is the limit`)
   }
 
   #copy(bytes: Uint8Array): void {
@@ -226,8 +248,14 @@ export class KafkaWriter {
       this.#position = end
       return at
     }
+    this.#checkSize()
+    // A tagged field must stay in one buffer, because it is moved when its length is known.
+    const isFull = this.#buffer.length >= BUFFER_BYTES_MAX && this.#taggedFieldDepth === 0
+    if (isFull) this.#flushToPieces()
     // Earlier pieces keep referencing the old buffer.
-    const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, end - this.#unflushedStart))
+    const grown = Buffer.allocUnsafe(
+      Math.max(isFull ? BUFFER_BYTES_MAX : this.#buffer.length * 2, end - this.#unflushedStart),
+    )
     this.#buffer.copy(grown, 0, this.#unflushedStart, at)
     this.#buffer = grown
     this.#position = end - this.#unflushedStart

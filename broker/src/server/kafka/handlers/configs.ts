@@ -8,6 +8,7 @@ import {
   DescribeConfigs,
   type DescribeConfigsRequest,
   type Draft,
+  EncodedOnce,
   IncrementalAlterConfigs,
   type IncrementalAlterConfigsRequest,
   type IncrementalAlterConfigsResponse,
@@ -16,15 +17,16 @@ import {
   type ListConfigResourcesRequest,
   type ListConfigResourcesResponse,
 } from '@stratalog/kafka'
-import type { StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { DescribedSetting, SettingSource, SettingType } from '../../../config/described-setting.ts'
 import { kafkaSettingName } from '../../../config/kafka-setting-names.ts'
 import { formatDouble, parseDouble } from '../../../config/kafka-values.ts'
+import { resultOrError } from '../../../runtime/result-or-error.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { ConfigApi, ConfigChange } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { errorFields, mapItemResults, orAuthorizationError } from '../item-results.ts'
+import { errorFields, mapDistinct, mapItemResults, orAuthorizationError } from '../item-results.ts'
 
 /** The numeric ids of Kafka's ConfigSource. */
 const SOURCES: Readonly<Record<SettingSource, number>> = {
@@ -74,28 +76,45 @@ async function describeConfigs(
   context: KafkaContext,
   { resources, includeSynonyms, includeDocumentation }: DescribeConfigsRequest,
 ): Promise<Draft<DescribeConfigsResponse>> {
-  const results = await mapItemResults(
-    resources,
-    async ({ resourceType, resourceName, configurationKeys }) => {
-      const settings = await settingsOf(configs, context, { resourceType, resourceName })
-      const keys = new Set(configurationKeys)
-      return {
-        resourceType,
-        resourceName,
-        configs: settings
-          .filter(({ name }) => keys.size === 0 || keys.has(name))
-          .map((setting) => ({
-            ...settingMessage(setting),
-            value: describedValue(setting),
-            synonyms: includeSynonyms ? synonymMessages(setting) : [],
-            configType: TYPES[setting.type],
-            documentation: includeDocumentation ? setting.documentation : null,
-          })),
-      }
-    },
-    errorResult,
-  )
+  const messageOf = (setting: DescribedSetting): ConfigMessage => ({
+    ...settingMessage(setting),
+    value: describedValue(setting),
+    synonyms: includeSynonyms ? synonymMessages(setting) : [],
+    configType: TYPES[setting.type],
+    documentation: includeDocumentation ? setting.documentation : null,
+  })
+  const allMessagesOf = sharedMessages(messageOf)
+  // A request can name one resource many times, each with other keys.
+  const lookups = new Map<string, Promise<readonly DescribedSetting[] | StratalogError>>()
+  const results = await mapDistinct(context, resources, async (resource) => {
+    const { resourceType, resourceName, configurationKeys } = resource
+    const lookUp = () => resultOrError(() => settingsOf(configs, context, resource))
+    const keys = new Set(configurationKeys)
+    const settings = await (keys.size === 0
+      ? lookUp()
+      : lookups.getOrInsertComputed(`${resourceType} ${resourceName}`, lookUp))
+    if (isStratalogError(settings)) return errorResult(resource, settings)
+    const messages =
+      keys.size === 0 ? allMessagesOf(settings) : settings.filter(({ name }) => keys.has(name)).map(messageOf)
+    return { resourceType, resourceName, configs: messages }
+  })
   return { results }
+}
+
+/**
+ * Returns a function that converts settings for one response. Topics with equal settings get the same list from the
+ * service, and share one encoding of it from the second topic on.
+ */
+export function sharedMessages<Message>(
+  messageOf: (setting: DescribedSetting) => Message,
+): (settings: readonly DescribedSetting[]) => readonly Message[] {
+  const seen = new WeakSet<readonly DescribedSetting[]>()
+  const shared = new WeakMap<readonly DescribedSetting[], EncodedOnce<Message>>()
+  return (settings) => {
+    if (seen.has(settings)) return shared.getOrInsertComputed(settings, () => new EncodedOnce(settings.map(messageOf)))
+    seen.add(settings)
+    return settings.map(messageOf)
+  }
 }
 
 async function settingsOf(

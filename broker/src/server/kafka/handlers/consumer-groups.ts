@@ -120,7 +120,7 @@ function describeHandler({ groups, access }: ClientServices): KafkaHandler {
           : {}),
       }
     }
-    return { groups: await mapGroupResults(groupIds, describe) }
+    return { groups: await mapGroupResults(context, groupIds, describe) }
   })
 }
 

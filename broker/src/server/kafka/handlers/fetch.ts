@@ -3,7 +3,11 @@ import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS 
 import type { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { PartitionBatches } from '../../../service/fetch/partition-fetch.ts'
-import type { FetchedPartition, RequestedPartition } from '../../../service/fetch-sessions/session-fetcher.ts'
+import type {
+  FetchedPartition,
+  RequestedPartition,
+  SessionRequest,
+} from '../../../service/fetch-sessions/session-fetcher.ts'
 import { revocationOf } from '../../../service/request-context.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
@@ -45,37 +49,48 @@ export function fetchHandlers(services: FetchServices): readonly KafkaHandler[] 
   return [kafkaHandler(Fetch, [4, 18], (context, request) => fetch(services, context, request), { mayWait: true })]
 }
 
-async function fetch(
-  { fetchSessions, addresses, errors, locator }: FetchServices,
+/** Not `async`, so that the decoded request, which can list a partition many times, is not kept during the wait. */
+function fetch(
+  services: FetchServices,
   context: KafkaContext,
   request: FetchRequest,
-): Promise<Draft<FetchResponse>> {
+): Draft<FetchResponse> | Promise<Draft<FetchResponse>> {
   if (!hasValidIsolation(request)) return failedRequest(request, KAFKA_ERRORS.UNKNOWN_SERVER_ERROR)
-  const { sessionId, sessionEpoch, maxWaitMs, minBytes, maxBytes, replicaId, replicaState } = request
-  const { usesTopicIds, wanted: requested, forgotten } = wantedPartitions(request, context.apiVersion)
-  const isolation = isolationOf(request)
+  const { sessionId, sessionEpoch, maxWaitMs, minBytes, maxBytes, replicaId, replicaState, rackId } = request
+  const { usesTopicIds, wanted, forgotten } = wantedPartitions(request, context.apiVersion)
   const isFollower = replicaId >= 0 || replicaState.replicaId >= 0
-  const fetched = await fetchSessions.fetch(context, {
+  const sessionRequest: SessionRequest = {
     sessionId,
     sessionEpoch,
     usesTopicIds,
-    wanted: requested,
+    wanted,
     forgotten,
-    isolation,
+    isolation: isolationOf(request),
     maxWaitMs,
     minBytes,
     // Even with a limit of 0, the response must include the first batch.
     maxBytes: Math.max(1, maxBytes),
     isFollower,
-    rack: isFollower ? '' : request.rackId,
-  })
+    rack: isFollower ? '' : rackId,
+  }
+  return fetchFromSession(services, context, sessionRequest, rackId)
+}
+
+async function fetchFromSession(
+  { fetchSessions, addresses, errors, locator }: FetchServices,
+  context: KafkaContext,
+  request: SessionRequest,
+  rackId: string,
+): Promise<Draft<FetchResponse>> {
+  const { usesTopicIds, isolation } = request
+  const fetched = await fetchSessions.fetch(context, request)
   if (typeof fetched === 'string') return { errorCode: KAFKA_ERRORS[fetched] }
   context.onSent(fetched.release)
   const leaders = new LeaderHints(addresses, context)
   // If the client's authentication has expired, return neither records nor an error, because the client may
   // re-authenticate on this connection.
   const hasAuthenticationExpired = revocationOf(context) !== null
-  const ignoresFollowerErrors = context.apiVersion === LIBRDKAFKA_2_0_FETCH_VERSION && request.rackId !== ''
+  const ignoresFollowerErrors = context.apiVersion === LIBRDKAFKA_2_0_FETCH_VERSION && rackId !== ''
   const responseOf = ({ requested, batches }: FetchedPartition): PartitionResponse => {
     if (batches.error !== null) {
       const errorResponse = errorResponseOf(requested, batches.error, context, leaders)

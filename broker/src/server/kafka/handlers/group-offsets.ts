@@ -13,6 +13,7 @@ import {
   type OffsetFetchResponse,
 } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
+import { withoutExcessRepetitions } from '../../../runtime/repeated-entries.ts'
 import type {
   ClassicGroupApi,
   ClassicIdentity,
@@ -22,6 +23,7 @@ import type {
 import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { mapDistinct } from '../item-results.ts'
 import { instanceIdOf } from './group-members.ts'
 
 /** From this version on a request can query several groups, each with its own result. */
@@ -112,8 +114,8 @@ function fetchHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(OffsetFetch, [1, 10], async (context, request) => {
     const { requireStable } = request
     if (context.apiVersion >= MULTIPLE_GROUPS_SINCE) {
-      const fetched = request.groups.map((each) => fetchGroup(groups, context, each, requireStable))
-      return { groups: await Promise.all(fetched) }
+      const fetch = (group: RequestedGroup) => fetchGroup(groups, context, group, requireStable)
+      return { groups: await mapDistinct(context, request.groups, fetch) }
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: NO_UUID })) ?? null
     const requested = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics }
@@ -169,7 +171,9 @@ function topicsOf(
   const byName = new Map([...byTopic.values()].map((topic) => [topic.name, topic]))
   return requested.map(({ name, topicId, partitionIndexes }) => {
     const topic = topicId === NO_UUID ? byName.get(name) : byTopic.get(topicId)
-    const partitions = partitionIndexes.map((index) => fetchedPartition(index, topic?.results.get(index)))
+    const partitions = withoutExcessRepetitions(partitionIndexes).map(({ entry }) =>
+      fetchedPartition(entry, topic?.results.get(entry)),
+    )
     return { name, topicId, partitions }
   })
 }

@@ -18,7 +18,7 @@ import type { ShareApi } from '../../../service/share-groups/share-api.ts'
 import { authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { coordinatorHandler, type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { coordinatorErrorFields, mapGroupResults } from '../item-results.ts'
+import { coordinatorErrorFields, mapDistinct, mapGroupResults } from '../item-results.ts'
 
 /** From this version on a request can look up several coordinators. */
 const BATCHED_LOOKUP_VERSION = 4
@@ -66,7 +66,7 @@ function findHandler({ groups, transactions, locator }: ClientServices): KafkaHa
       }
     }
     if (context.apiVersion >= BATCHED_LOOKUP_VERSION)
-      return { coordinators: await Promise.all(coordinatorKeys.map(find)) }
+      return { coordinators: await mapDistinct(context, coordinatorKeys, find) }
     const { key: _, ...found } = await find(key)
     return found
   })
@@ -137,7 +137,7 @@ function describeHandler({ groups, access }: ClientServices): KafkaHandler {
         return { groupId, groupState, errorCode, errorMessage: errorMessageOf(error) }
       }
     }
-    return { groups: await Promise.all(request.groups.map(describe)) }
+    return { groups: await mapDistinct(context, request.groups, describe) }
   })
 }
 
@@ -147,6 +147,6 @@ function deleteHandler(shares: ShareApi): KafkaHandler {
       await shares.deleteGroup(context, groupId)
       return { groupId }
     }
-    return { results: await mapGroupResults(groupsNames, remove) }
+    return { results: await mapGroupResults(context, groupsNames, remove) }
   })
 }

@@ -21,7 +21,7 @@ import type { NamedPartition } from '../../../service/produce/batch-appender.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { isolationOf } from '../isolation.ts'
-import { mapItemResults } from '../item-results.ts'
+import { mapDistinct, mapItemResults } from '../item-results.ts'
 
 export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 
@@ -53,10 +53,9 @@ async function listOffsets(
   context: KafkaContext,
   request: ListOffsetsRequest,
 ): Promise<Draft<ListOffsetsResponse>> {
-  const topics = []
   const isolation = isolationOf(request)
   const { apiVersion } = context
-  for (const { name, partitions } of request.topics) {
+  const topics = await mapDistinct(context, request.topics, async ({ name, partitions }) => {
     const queries: RecordOffsetQuery[] = []
     const rejected = []
     for (const [partition, requested] of byPartition(partitions)) {
@@ -71,8 +70,8 @@ async function listOffsets(
     }
     const offsets = await fetch.recordOffsets(context, queries)
     const found = queries.map(({ partition }, index) => offsetResponse(partition, offsets[index]!, apiVersion))
-    topics.push({ name, partitions: [...found, ...rejected] })
-  }
+    return { name, partitions: [...found, ...rejected] }
+  })
   return { topics }
 }
 
@@ -145,7 +144,7 @@ async function deleteRecords(
   context: KafkaContext,
   request: DeleteRecordsRequest,
 ): Promise<Draft<DeleteRecordsResponse>> {
-  const topics = request.topics.map(async ({ name: topic, partitions }) => {
+  const topics = await mapDistinct(context, request.topics, async ({ name: topic, partitions }) => {
     const results = await mapItemResults(
       partitions,
       async ({ partitionIndex, offset }) => {
@@ -166,7 +165,7 @@ async function deleteRecords(
     )
     return { name: topic, partitions: results }
   })
-  return { topics: await Promise.all(topics) }
+  return { topics }
 }
 
 /**

@@ -263,8 +263,10 @@ function errorCodeResolver(replicas: ReplicaApi, context: KafkaContext): ErrorCo
   try {
     const directory = replicas.directoryForMoves(context)
     const stored = new Set(directory.partitions.map(({ topic, partition }) => `${topic}/${partition}`))
+    const matches = new Map<string, boolean>()
     return (path, topic, partition) => {
-      if (resolve(path) !== resolve(directory.path)) return KAFKA_ERRORS.LOG_DIR_NOT_FOUND
+      if (!matches.getOrInsertComputed(path, () => resolve(path) === resolve(directory.path)))
+        return KAFKA_ERRORS.LOG_DIR_NOT_FOUND
       // Kafka's tool retries this error until a reassignment has created the replica.
       return stored.has(`${topic}/${partition}`) ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.REPLICA_NOT_AVAILABLE
     }

@@ -89,7 +89,7 @@ function describeHandler({ shares, access }: ClientServices): KafkaHandler {
           : {}),
       }
     }
-    return { groups: await mapGroupResults(groupIds, describe) }
+    return { groups: await mapGroupResults(context, groupIds, describe) }
   })
 }
 
@@ -115,8 +115,7 @@ function partitionsOf(count: number): number[] {
 
 function describeOffsetsHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(DescribeShareGroupOffsets, [0, 1], async (context, { groups }) => {
-    const groupIds = groups.map(({ groupId }) => groupId)
-    return { groups: await mapGroupResults(groupIds, (_, index) => describeOffsets(shares, context, groups[index]!)) }
+    return { groups: await mapGroupResults(context, groups, (group) => describeOffsets(shares, context, group)) }
   })
 }
 

@@ -20,7 +20,7 @@ import { invalidField } from '../../../service/invalid-field.ts'
 import type { TopicApi } from '../../../service/topics/topic-api.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, mapItemResults } from '../item-results.ts'
-import { settingMessage } from './configs.ts'
+import { settingMessage, sharedMessages } from './configs.ts'
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
@@ -54,6 +54,7 @@ async function createTopics(
   context: KafkaContext,
   { topics: requested, validateOnly }: CreateTopicsRequest,
 ): Promise<Draft<CreateTopicsResponse>> {
+  const messagesOf = sharedMessages(settingMessage)
   const results = await mapItemResults(
     deduplicate(requested, ({ name }) => name),
     async ({ item, isRepeated }) => {
@@ -68,7 +69,7 @@ async function createTopics(
         ...created,
         numPartitions: topic.partitions.length,
         replicationFactor: topic.replicationFactor,
-        configs: settings.map(settingMessage),
+        configs: messagesOf(settings),
       }
     },
     ({ item }, error) => ({ name: item.name, ...errorFields(error) }),

@@ -32,6 +32,7 @@ import {
 import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'
 import { kafkaErrorCode, transactionErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { mapDistinct } from '../item-results.ts'
 import { commitOffsets } from './group-offsets.ts'
 
 const STATES: Readonly<Record<RegisteredSummary['state'], string>> = {
@@ -229,29 +230,32 @@ function describeHandler({ descriptions }: TransactionServices): KafkaHandler {
         return { transactionalId, errorCode: transactionErrorCode(error) }
       }
     }
-    return { transactionStates: await Promise.all(transactionalIds.map(describe)) }
+    return { transactionStates: await mapDistinct(context, transactionalIds, describe) }
   })
 }
 
 function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
-  return kafkaHandler(DescribeProducers, [0, 0], (context, { topics }) => ({
-    topics: topics.map(({ name, partitionIndexes }) => ({
-      name,
-      partitions: partitionIndexes.map((partitionIndex) => {
-        const producers = descriptions.producersOf(context, name, partitionIndex)
-        if (isStratalogError(producers)) {
-          return { partitionIndex, errorCode: kafkaErrorCode(producers), errorMessage: producers.message }
-        }
-        const activeProducers = producers.map(({ lastSeenMs, openFrom, ...producer }) => ({
-          ...producer,
-          lastTimestamp: Math.floor(lastSeenMs),
-          coordinatorEpoch: -1,
-          currentTxnStartOffset: openFrom ?? -1,
-        }))
-        return { partitionIndex, activeProducers }
-      }),
-    })),
-  }))
+  return kafkaHandler(DescribeProducers, [0, 0], async (context, { topics }) => {
+    const describe = (name: string, partitionIndex: number) => {
+      const producers = descriptions.producersOf(context, name, partitionIndex)
+      if (isStratalogError(producers)) {
+        return { partitionIndex, errorCode: kafkaErrorCode(producers), errorMessage: producers.message }
+      }
+      const activeProducers = producers.map(({ lastSeenMs, openFrom, ...producer }) => ({
+        ...producer,
+        lastTimestamp: Math.floor(lastSeenMs),
+        coordinatorEpoch: -1,
+        currentTxnStartOffset: openFrom ?? -1,
+      }))
+      return { partitionIndex, activeProducers }
+    }
+    return {
+      topics: await mapDistinct(context, topics, async ({ name, partitionIndexes }) => ({
+        name,
+        partitions: await mapDistinct(context, partitionIndexes, (index) => describe(name, index)),
+      })),
+    }
+  })
 }
 
 /**
@@ -260,18 +264,22 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
  */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
   return kafkaHandler(WriteTxnMarkers, [1, 2], async (context, request) => {
-    const markers = request.markers.map(async ({ producerId, producerEpoch, transactionResult, topics }) => {
-      const errorCode = transactionResult
-        ? KAFKA_ERRORS.INVALID_REQUEST
-        : await api.abort(context, { producerId, producerEpoch }).then(() => 0, transactionErrorCode)
-      return {
-        producerId,
-        topics: topics.map(({ name, partitionIndexes }) => ({
-          name,
-          partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode })),
-        })),
-      }
-    })
-    return { markers: await Promise.all(markers) }
+    const markers = await mapDistinct(
+      context,
+      request.markers,
+      async ({ producerId, producerEpoch, transactionResult, topics }) => {
+        const errorCode = transactionResult
+          ? KAFKA_ERRORS.INVALID_REQUEST
+          : await api.abort(context, { producerId, producerEpoch }).then(() => 0, transactionErrorCode)
+        return {
+          producerId,
+          topics: topics.map(({ name, partitionIndexes }) => ({
+            name,
+            partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode })),
+          })),
+        }
+      },
+    )
+    return { markers }
   })
 }
