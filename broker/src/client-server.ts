@@ -140,7 +140,7 @@ export function createBrokerServer(options: ClientServerOptions): ClientServer {
     limits: kafkaLimits(config),
   })
   const browsers = browserRules(options)
-  const http = new HttpProtocol(port, { ...options, settings, services, metrics, browsers })
+  const http = new HttpProtocol(port, { ...options, settings, services, metrics, browsers, handlerMemory })
   /** Completes the requests that are waiting, such as long polls, when the broker stops. */
   const endWaits = (): void => {
     services.fetch.endWaits()

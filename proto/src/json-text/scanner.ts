@@ -25,11 +25,12 @@ export interface JsonMember {
 /**
  * Returns the members in order.
  * @param text an object that `JSON.parse` accepts; it is not validated again.
+ * @param countMax further members are omitted.
  */
-export function jsonMembers(text: string): JsonMember[] {
+export function jsonMembers(text: string, countMax: number = Number.POSITIVE_INFINITY): JsonMember[] {
   const members: JsonMember[] = []
   let at = skipSeparators(text, text.indexOf('{') + 1)
-  while (text.charCodeAt(at) === QUOTE) {
+  while (text.charCodeAt(at) === QUOTE && members.length < countMax) {
     const nameEnd = stringEnd(text, at)
     const name = text.slice(at + 1, nameEnd - 1)
     const start = skipSeparators(text, nameEnd)
@@ -43,11 +44,12 @@ export function jsonMembers(text: string): JsonMember[] {
 /**
  * Returns the source text of each item of an array.
  * @param text an array that `JSON.parse` accepts.
+ * @param countMax further items are omitted.
  */
-export function jsonItems(text: string): string[] {
+export function jsonItems(text: string, countMax: number = Number.POSITIVE_INFINITY): string[] {
   const items: string[] = []
   let at = skipSeparators(text, text.indexOf('[') + 1)
-  while (at < text.length && text.charCodeAt(at) !== CLOSE_BRACKET) {
+  while (at < text.length && text.charCodeAt(at) !== CLOSE_BRACKET && items.length < countMax) {
     const end = valueEnd(text, at)
     items.push(text.slice(at, end))
     at = skipSeparators(text, end)
@@ -145,6 +147,23 @@ export function memberCount(text: string): number {
     else if (code === COLON) count++
   }
   return count
+}
+
+/** Whether the text has more than `countMax` array items and object members, at all depths together. */
+export function hasMoreEntriesThan(text: string, countMax: number): boolean {
+  if (text.length <= countMax) return false
+  let count = 0
+  for (let at = 0; at < text.length && count <= countMax; at++) {
+    const code = text.charCodeAt(at)
+    if (code === QUOTE) at = stringEnd(text, at) - 1
+    else if (code === COMMA) count++
+    else if (code === OPEN_BRACE || code === OPEN_BRACKET) {
+      let next = at + 1
+      while (text.charCodeAt(next) <= SPACE) next++
+      if (text.charCodeAt(next) !== CLOSE_BRACE && text.charCodeAt(next) !== CLOSE_BRACKET) count++
+    }
+  }
+  return count > countMax
 }
 
 /** Returns the value of a string token; the token itself if its escapes are invalid. */

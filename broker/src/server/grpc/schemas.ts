@@ -3,6 +3,7 @@ import { SchemasService } from '@stratalog/proto'
 import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import { invalidField } from '../../service/invalid-field.ts'
+import { checkJsonEntries } from '../request-json.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import { DEFAULT_REQUEST_LIMITS } from './request-limits.ts'
 
@@ -25,15 +26,18 @@ export function bindSchemas(server: GrpcServer, services: Pick<ClientServices, '
   })
   server.unary(
     SchemasService.import,
-    async ({ entries }, context) => (await services.schemas.load()).writes.restore(context, entries.map(parseEntry)),
+    async ({ entries }, context) => (await services.schemas.load()).writes.restore(context, parseEntries(entries)),
     LIMITS,
   )
 }
 
-function parseEntry(text: string, index: number): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    throw invalidField('entries', `entry ${index} is not JSON`)
-  }
+function parseEntries(entries: readonly string[]): unknown[] {
+  checkJsonEntries(entries.join(), 'entries')
+  return entries.map((text, index) => {
+    try {
+      return JSON.parse(text)
+    } catch {
+      throw invalidField('entries', `entry ${index} is not JSON`)
+    }
+  })
 }

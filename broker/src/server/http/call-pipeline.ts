@@ -9,6 +9,7 @@ import { orThrow } from '../../runtime/result-or-error.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { HostProbes } from '../../service/metrics/host-probes.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
+import type { HandlerMemory } from '../handler-memory.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
 import { HttpError } from './error-response.ts'
 import { HttpAuthenticator } from './http-authenticator.ts'
@@ -21,6 +22,7 @@ export interface HttpServerOptions {
   /** The hosts and origins that requests may name. */
   readonly browsers: BrowserRules
   readonly settings: Settings
+  readonly handlerMemory: HandlerMemory
   /** Directory of the built console; null if there is none. */
   readonly consoleDirectory: string | null
   readonly clock: Clock
@@ -60,6 +62,7 @@ export class CallPipeline {
       call.meter?.recordError(clientError.code)
       this.#sendError(call, clientError)
     }
+    call.releaseMemory()
     call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
   }
 

@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { CallMeter } from '../../runtime/call-meter.ts'
-import { outOfProduceMemory } from '../../runtime/capacities.ts'
+import { atCapacity, outOfProduceMemory } from '../../runtime/capacities.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import {
   ANONYMOUS,
@@ -15,6 +15,8 @@ import {
   type RequestContext,
 } from '../../service/request-context.ts'
 import type { Session } from '../../service/security/session.ts'
+import type { HandlerMemory, Release } from '../handler-memory.ts'
+import { parseJson } from '../request-json.ts'
 import { apiErrorResponse, type ErrorResponse } from './error-response.ts'
 import { RequestBody } from './request-body.ts'
 import { EventStream, StreamingResponse, UnsentBytes } from './streaming-response.ts'
@@ -33,6 +35,8 @@ const SECURITY_HEADERS: Readonly<Record<string, string>> = {
 const CLIENT_ID_HEADER = 'x-client-id'
 /** Limits how long synchronous JSON parsing blocks the event loop. */
 const BODY_BYTES_MAX = 8 * 1024 * 1024
+/** The memory for handling a JSON body, as a multiple of its size. */
+const JSON_MEMORY_FACTOR = 8
 
 export class HttpCall implements RequestContext {
   readonly connection: ClientConnection
@@ -55,9 +59,12 @@ export class HttpCall implements RequestContext {
   /** Counts the response's bytes against the fetch memory limit until they are sent. */
   readonly unsent: UnsentBytes
   readonly #abortController = new AbortController()
+  readonly #memory: HandlerMemory
+  #releaseMemory: Release | null = null
   #endStreaming: (() => void) | null = null
 
-  constructor(request: IncomingMessage, response: ServerResponse, connection: ClientConnection) {
+  constructor(request: IncomingMessage, response: ServerResponse, connection: ClientConnection, memory: HandlerMemory) {
+    this.#memory = memory
     this.body = new RequestBody(request, response)
     this.request = request
     this.response = response
@@ -118,9 +125,23 @@ export class HttpCall implements RequestContext {
 
   /** Reads the body as text, suitable for {@link parseJson}. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
   async readText(): Promise<string> {
-    const bytes = await this.readBody()
+    const bytes = await this.readJsonBytes()
     if (isUtf8(bytes)) return bytes.toString()
     throw invalidField('body', 'the body is not UTF-8, as JSON must be')
+  }
+
+  /** Reads the body, and reserves the memory for handling it as JSON. Errors: as for {@link readBody}. */
+  async readJsonBytes(): Promise<Buffer> {
+    const bytes = await this.readBody()
+    this.#releaseMemory = this.#memory.tryAdmit(JSON_MEMORY_FACTOR * bytes.length)
+    if (this.#releaseMemory === null) throw atCapacity('large-requests', new StratalogError('OVERLOADED'))
+    return bytes
+  }
+
+  /** Called when the handler has returned. */
+  releaseMemory(): void {
+    this.#releaseMemory?.()
+    this.#releaseMemory = null
   }
 
   sendJson(status: number, body: object, headers: Readonly<Record<string, string>> = {}): void {
@@ -212,17 +233,4 @@ function bodyTooLarge(): StratalogError {
   return new StratalogError('MESSAGE_TOO_LARGE', `the body has more than ${BODY_BYTES_MAX} bytes, which is the limit`, {
     hint: 'Send smaller requests, or use records.ndjson, which accepts a body of any length.',
   })
-}
-
-/**
- * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST.
- * @param location where the text came from, for the error message.
- */
-export function parseJson(text: string, location = 'body'): unknown {
-  try {
-    return text === '' ? {} : JSON.parse(text)
-  } catch (cause) {
-    const subject = location === 'body' ? 'the body' : location
-    throw invalidField(location, `${subject} is not JSON: ${(cause as Error).message}`)
-  }
 }

@@ -84,11 +84,14 @@ export class HttpServer {
 
   constructor(options: HttpServerOptions) {
     this.#options = options
-    const { settings } = options
+    const { settings, handlerMemory } = options
     this.#pipeline = new CallPipeline(options)
     this.#probes = new Probes(options, this.#pipeline)
     const receive = (request: IncomingMessage, response: ServerResponse, upgradeHead: Buffer | null = null): void =>
-      this.#dispatch(new HttpCall(request, response, this.#connections.get(request.socket)!), upgradeHead)
+      this.#dispatch(
+        new HttpCall(request, response, this.#connections.get(request.socket)!, handlerMemory),
+        upgradeHead,
+      )
     this.#server = createServer(
       {
         maxHeaderSize: HEADER_BYTES_MAX,

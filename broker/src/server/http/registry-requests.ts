@@ -47,7 +47,7 @@ export async function serveRegistry(call: HttpCall, pipeline: CallPipeline, opti
 async function readBodyText(call: HttpCall): Promise<string> {
   const charset = /;\s*charset="?(utf-16(?:le|be)?)\b/i.exec(call.request.headers['content-type'] ?? '')?.[1]
   if (charset === undefined) return await call.readText()
-  const bytes = await call.readBody()
+  const bytes = await call.readJsonBytes()
   // JSON begins with an ASCII character or a byte order mark, and either reveals the byte order.
   const isBigEndian = bytes[0] === 0 || bytes[0] === 0xfe
   try {

@@ -4,6 +4,7 @@ import { registryError, SUBJECT_CHARS_MAX } from '@stratalog/registry'
 import { INT32_MAX, isPositiveInt32 } from '@stratalog/registry/state'
 import type { VersionSelector } from '../../service/schemas/registry-parts.ts'
 import type { Liveness } from '../../service/schemas/registry-reads.ts'
+import { checkJsonEntries } from '../request-json.ts'
 
 /** The prefix that qualifies a subject with the default context, the only one. */
 const DEFAULT_CONTEXT = ':.:'
@@ -64,6 +65,7 @@ export class RouteRequest {
 
   /** The body as a JSON object. Properties that are null are omitted, because clients send null for unset fields. */
   get body(): Readonly<Record<string, unknown>> {
+    checkJsonEntries(this.#body)
     let json: unknown
     try {
       json = JSON.parse(this.#body || 'null')

@@ -251,3 +251,17 @@ test('console.records=false hides records and jobs from browsers only', LIMITED,
     }
   }
 })
+
+test('JSON with too many values is refused before it is parsed, unless it is the value of a record', async () => {
+  const values = `[${'{},'.repeat(500_000)}{}]`
+  const overLimit = /has more than 500000 array items and object members/
+  const write = (record: string) => post('topics/limits/records', `{"records":[${record}]}`, 'identity')
+  assert.match(errorOf(await post('topics', gzipSync(`{"name":${values}}`), 'gzip')).message, overLimit)
+  assert.match(errorOf(await write(`{"value":1,"key":${values}}`)).message, overLimit)
+  assert.match(errorOf(await write(`{"value":1,"headers":${values}}`)).message, overLimit)
+  assert.match(errorOf(await write(values.slice(1, -1))).message, /the limit is 10000/)
+  assert.match(errorOf(await write(`{"value":${values}`)).message, /the body is not JSON/)
+  assert.equal((await write(`{"value":${values}}`)).status, 200)
+  const schema = await send('/subjects/s/versions', { method: 'POST', body: `{"references":${values}}` })
+  assert.match(String(schema.json?.['message']), overLimit)
+})

@@ -19,8 +19,9 @@ import { invalidField } from '../../../service/invalid-field.ts'
 import type { AppendRequest, KeyResponse } from '../../../service/keys/key-request.ts'
 import type { PlainRecord } from '../../../service/plain-records/record-types.ts'
 import { whileAuthorized } from '../../../service/request-context.ts'
+import { parseJson } from '../../request-json.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
-import { type HttpCall, parseJson } from '../http-call.ts'
+import type { HttpCall } from '../http-call.ts'
 import {
   assertUnconditional,
   etagHeader,

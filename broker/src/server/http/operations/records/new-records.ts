@@ -10,7 +10,7 @@ import { keyJson } from '@stratalog/proto/json-text'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ValueToEncode } from '../../../../service/schemas/records/record-types.ts'
-import { parseJson } from '../../http-call.ts'
+import { checkJsonEntries, parseJson, validateJson } from '../../../request-json.ts'
 import { type DefaultSchemas, PARTS, type Part, SCHEMA_FIELDS, schemaChoiceOf } from './schema-fields.ts'
 
 export interface ParsedRecord {
@@ -48,13 +48,13 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 /** Parses the body of a write request. Errors: INVALID_REQUEST, which names the invalid field. */
 export async function readNewRecords(text: string, defaults: DefaultSchemas): Promise<NewRecords> {
   // Validate first, because the raw-text functions require valid JSON.
-  parseJson(text)
+  validateJson(text)
   const fields = fieldsOf(text, 'body', BODY_FIELDS)
   const acks = fields.get('acks') ?? '"all"'
   if (acks !== '"all"' && acks !== '"leader"') throw invalidField('acks', 'acks is neither "all" nor "leader"')
-  const items = itemsOf(fields.get('records') ?? '', 'records')
+  const items = itemsOf(fields.get('records') ?? '', 'records', NEW_RECORDS_MAX + 1)
   if (items.length > NEW_RECORDS_MAX) {
-    const message = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} per request`
+    const message = `records has too many items; the limit is ${NEW_RECORDS_MAX} per request`
     throw invalidField('records', message)
   }
   const records: ParsedRecord[] = []
@@ -92,6 +92,7 @@ function parseRecord(
   if (timestampMs !== null && !fields.has('offset')) checkTimestampUnit(timestampMs, `${location}.timestamp`)
   const partition = integerOf(fields, 'partition', location, 0, PARTITION_MAX)
   const headers = fields.get('headers')
+  if (headers !== undefined) checkJsonEntries(headers, `${location}.headers`)
   const unencoded = PARTS.flatMap((part) => unencodedOf(fields, part, location, defaults))
   const storedBytesOf = (name: Part): Buffer | null =>
     unencoded.some(({ part }) => part === name) ? null : bytesOf(fields, name, location)
@@ -115,7 +116,8 @@ function unencodedOf(
   recordLocation: string,
   defaults: DefaultSchemas,
 ): ParsedRecord['unencoded'] {
-  const read = (name: string): unknown => (fields.has(name) ? JSON.parse(fields.get(name)!) : undefined)
+  const read = (name: string): unknown =>
+    fields.has(name) ? parseJson(fields.get(name)!, `${recordLocation}.${name}`) : undefined
   const hasSchemaFields = SCHEMA_FIELDS.some((name) => fields.has(name))
   const own = hasSchemaFields ? schemaChoiceOf(part, read, `${recordLocation}.`) : null
   const choice = own ?? defaults[part]
@@ -155,8 +157,10 @@ function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer |
     return decodeBase64(base64.startsWith('"') ? parseJsonString(base64, location) : '?', `${location}Base64`)
   if (text === undefined || text === 'null') return null
   if (text.startsWith('"')) return Buffer.from(parseJsonString(text, location))
+  if (name !== 'key') return Buffer.from(text)
+  checkJsonEntries(text, location)
   // The identity of a key must not depend on the layout of the request.
-  return Buffer.from(name === 'key' ? keyJson(text) : text)
+  return Buffer.from(keyJson(text))
 }
 
 /** Errors: INVALID_REQUEST. */
@@ -191,13 +195,16 @@ function integerOf(fields: Fields, name: string, recordLocation: string, min: nu
   )
 }
 
-function itemsOf(text: string, location: string): string[] {
-  if (text.startsWith('[')) return jsonItems(text)
+function itemsOf(text: string, location: string, countMax?: number): string[] {
+  if (text.startsWith('[')) return jsonItems(text, countMax)
   throw invalidField(location, text === '' ? `${location} is missing` : `${location} must be a list`)
 }
 
 function fieldsOf(text: string, location: string, knownFields: readonly string[]): Fields {
-  const members: readonly JsonMember[] | null = text.trimStart().startsWith('{') ? jsonMembers(text) : null
+  // One member more than there are fields is either unknown or repeated.
+  const members: readonly JsonMember[] | null = text.trimStart().startsWith('{')
+    ? jsonMembers(text, knownFields.length + 1)
+    : null
   if (members === null) throw invalidField(location, `${location} must be an object`)
   const fields = new Map<string, string>()
   for (const { name, text: value } of members) {

@@ -15,8 +15,9 @@ import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
+import { validateJson } from '../../../request-json.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
-import { type HttpCall, parseJson } from '../../http-call.ts'
+import type { HttpCall } from '../../http-call.ts'
 import type { EncodeRecords } from './encode-records.ts'
 import { type ParsedRecord, readExportedRecord } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
@@ -121,7 +122,7 @@ function recordOf({ number, bytes }: Line, defaults: DefaultSchemas): ParsedReco
   const location = `line ${number}`
   if (!isUtf8(bytes)) throw invalidField(location, `${location} is not UTF-8, as JSON must be`)
   const text = bytes.toString()
-  parseJson(text, location)
+  validateJson(text, location)
   return readExportedRecord(text, location, defaults)
 }
 
@@ -131,6 +132,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   let lines: Line[] = []
   let number = 1
   let pieces: Buffer[] = []
+  let partialLineBytes = 0
   let heldBytes = 0
   const setHeldBytes = (bytes: number): void => {
     produceBudget.acquire(bytes)
@@ -140,6 +142,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   const endLine = (): void => {
     const bytes = Buffer.concat(pieces)
     pieces = []
+    partialLineBytes = 0
     if (bytes.length > 1 || (bytes.length === 1 && bytes[0] !== CARRIAGE_RETURN)) lines.push({ number, bytes })
     number++
   }
@@ -157,11 +160,11 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
         lines = []
       }
       pieces.push(chunk.subarray(start))
+      partialLineBytes += chunk.length - start
       if (lines.length > 0 && heldBytes >= BATCH_BYTES_MAX) {
         yield lines
         lines = []
       }
-      const partialLineBytes = bytesOf(pieces)
       if (partialLineBytes > LINE_BYTES_MAX) {
         const text = `line ${number} has more than ${LINE_BYTES_MAX} bytes, which is the limit`
         throw new StratalogError('MESSAGE_TOO_LARGE', text)
