@@ -3,7 +3,8 @@
  *
  * The encoders and decoders are those of pbjs, rewritten so that a decoded message is a plain object that has every
  * field as an own property. A field that was not sent has its default: zero, false, empty, or null for a message, an
- * `optional` field and a member of a `oneof`. int64 fields are plain numbers.
+ * `optional` field and a member of a `oneof`. int64 fields are plain numbers. Decoders count what they read against
+ * `decodeLimits`.
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -18,7 +19,18 @@ const HELPERS = `const $noBytes = $util.newBuffer([]);
 const $number = (value) => (typeof value === "number" ? value : value.toNumber());
 const $numbers = (_, values) => { for (let i = 0; i < values.length; i++) values[i] = $number(values[i]) };
 const $text = (value) => (typeof value === "string" ? value.toWellFormed() : value);
+export const decodeLimits = { fieldsLeft: Infinity, entriesLeft: Infinity };
+const $overLimit = () => { throw $RangeError("the message exceeds a limit") };
+const $field = () => { if (--decodeLimits.fieldsLeft < 0) $overLimit() };
+const $entry = () => { if (--decodeLimits.entriesLeft < 0) $overLimit() };
+const $packed = (reader) => {
+const { buf, pos } = reader, end = Math.min(reader.uint32() + reader.pos, reader.len);
+if (decodeLimits.entriesLeft < Infinity) for (let at = reader.pos; at < end; at++) if (buf[at] < 128) $entry();
+reader.pos = pos;
+};
 `
+const LIMITS_DECLARATION = `/** What the decoders may still read before they throw. Set it only around a synchronous \`decode\`. */
+export const decodeLimits: { fieldsLeft: number; entriesLeft: number }`
 
 /** The TypeScript type and the default of each scalar type that is not a number. */
 const SCALARS = {
@@ -73,12 +85,19 @@ export function renderMessages(root, directory, files) {
     encoding: 'utf8',
     maxBuffer: Number.POSITIVE_INFINITY,
   }).replace(/\n\s+/g, '\n')
-  const rewritten = withWellFormedStrings(int64AsNumber(withPlainMessages(withoutUnknownFields(script), root)))
+  const plain = withPlainMessages(withoutUnknownFields(script), root)
+  const rewritten = withWellFormedStrings(int64AsNumber(withDecodeLimits(plain)))
   const declarations = root.nestedArray.flatMap((each) => declarationOf(each, 'export '))
   return {
     // pbjs registers the root for the whole process, where another version of this package would overwrite it.
     script: rewrite(rewritten, /^const \$root = .*/m, () => `${HELPERS}const $root = {};`),
-    types: ["import type { Reader, Writer } from 'protobufjs/minimal.js'", '', ...declarations, ''].join('\n'),
+    types: [
+      "import type { Reader, Writer } from 'protobufjs/minimal.js'",
+      '',
+      LIMITS_DECLARATION,
+      ...declarations,
+      '',
+    ].join('\n'),
   }
 }
 
@@ -119,6 +138,13 @@ function withExclusiveMembers(codec, type) {
     const others = type.oneofs[oneof].oneof.filter((name) => name !== member)
     return others.length === 0 ? '' : `${others.map((name) => `message.${name} = `).join('')}null;\n`
   })
+}
+
+/** Makes the decoders count each field, and each entry of a list or map before they allocate it. */
+function withDecodeLimits(script) {
+  const fields = rewrite(script, /^let tag = reader\.tag\(\);$/gm, '$field();\n$&')
+  const entries = rewrite(fields, /^message\.\w+(?:\.push\(|\[key\] = )/gm, '$entry(), $&')
+  return rewrite(entries, /^reader\.\w+s\(message\.\w+\);$/gm, '$packed(reader);\n$&')
 }
 
 /**

@@ -7,6 +7,15 @@ const $noBytes = $util.newBuffer([]);
 const $number = (value) => (typeof value === "number" ? value : value.toNumber());
 const $numbers = (_, values) => { for (let i = 0; i < values.length; i++) values[i] = $number(values[i]) };
 const $text = (value) => (typeof value === "string" ? value.toWellFormed() : value);
+export const decodeLimits = { fieldsLeft: Infinity, entriesLeft: Infinity };
+const $overLimit = () => { throw $RangeError("the message exceeds a limit") };
+const $field = () => { if (--decodeLimits.fieldsLeft < 0) $overLimit() };
+const $entry = () => { if (--decodeLimits.entriesLeft < 0) $overLimit() };
+const $packed = (reader) => {
+const { buf, pos } = reader, end = Math.min(reader.uint32() + reader.pos, reader.len);
+if (decodeLimits.entriesLeft < Infinity) for (let at = reader.pos; at < end; at++) if (buf[at] < 128) $entry();
+reader.pos = pos;
+};
 const $root = {};
 export const google = $root.google = (() => {
 const google = {};
@@ -50,6 +59,7 @@ reader.len = end;
 }
 message = _target || { code: 0, message: "", details: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -74,7 +84,7 @@ if (wireType !== 2)
 break;
 if (!(message.details && message.details.length))
 message.details = [];
-message.details.push($root.google.rpc.Any.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.details.push($root.google.rpc.Any.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -126,6 +136,7 @@ reader.len = end;
 }
 message = _target || { typeUrl: "", value: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -202,6 +213,7 @@ reader.len = end;
 }
 message = _target || { service: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -262,6 +274,7 @@ reader.len = end;
 }
 message = _target || { status: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -351,6 +364,7 @@ reader.len = end;
 }
 message = _target || { name: "", partitionCount: 0, replicationFactor: 0, configs: {}, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -409,7 +423,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.configs, key);
-message.configs[key] = value;
+$entry(), message.configs[key] = value;
 continue;
 }
 case 5: {
@@ -471,6 +485,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -539,6 +554,7 @@ reader.len = end;
 }
 message = _target || { name: "", commandId: "", validateOnly: false, topicId: $noBytes, permanent: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -625,6 +641,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, expiresAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -689,6 +706,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -741,6 +759,7 @@ reader.len = end;
 }
 message = _target || { topics: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -753,7 +772,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push($root.stratalog.v1.DeletedTopic.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.topics.push($root.stratalog.v1.DeletedTopic.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -813,6 +832,7 @@ reader.len = end;
 }
 message = _target || { name: "", topicId: $noBytes, partitionCount: 0, deletedAtMs: 0, expiresAtMs: 0, lostBrokerIds: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -854,6 +874,7 @@ case 6: {
 if (wireType === 2) {
 if (!(message.lostBrokerIds && message.lostBrokerIds.length))
 message.lostBrokerIds = [];
+$packed(reader);
 reader.int32s(message.lostBrokerIds);
 continue;
 }
@@ -861,7 +882,7 @@ if (wireType !== 0)
 break;
 if (!(message.lostBrokerIds && message.lostBrokerIds.length))
 message.lostBrokerIds = [];
-message.lostBrokerIds.push(reader.int32());
+$entry(), message.lostBrokerIds.push(reader.int32());
 continue;
 }
 }
@@ -922,6 +943,7 @@ reader.len = end;
 }
 message = _target || { source: "", name: "", replicationFactor: 0, configs: {}, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -980,7 +1002,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.configs, key);
-message.configs[key] = value;
+$entry(), message.configs[key] = value;
 continue;
 }
 case 5: {
@@ -1042,6 +1064,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1110,6 +1133,7 @@ reader.len = end;
 }
 message = _target || { name: "", topicId: $noBytes, newName: "", validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1194,6 +1218,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1260,6 +1285,7 @@ reader.len = end;
 }
 message = _target || { name: "", topicId: $noBytes, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1338,6 +1364,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1404,6 +1431,7 @@ reader.len = end;
 }
 message = _target || { name: "", replicationFactor: 0, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1482,6 +1510,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1552,6 +1581,7 @@ reader.len = end;
 }
 message = _target || { name: "", set: {}, unset: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1598,7 +1628,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.set, key);
-message.set[key] = value;
+$entry(), message.set[key] = value;
 continue;
 }
 case 3: {
@@ -1606,7 +1636,7 @@ if (wireType !== 2)
 break;
 if (!(message.unset && message.unset.length))
 message.unset = [];
-message.unset.push(reader.stringVerify());
+$entry(), message.unset.push(reader.stringVerify());
 continue;
 }
 case 4: {
@@ -1668,6 +1698,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1734,6 +1765,7 @@ reader.len = end;
 }
 message = _target || { name: "", partitionCount: 0, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1812,6 +1844,7 @@ reader.len = end;
 }
 message = _target || { topic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1880,6 +1913,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, beforeOffset: 0, topicId: $noBytes, validateOnly: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -1968,6 +2002,7 @@ reader.len = end;
 }
 message = _target || { logStartOffset: 0, previousLogStartOffset: 0, visibleEnd: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2040,6 +2075,7 @@ reader.len = end;
 }
 message = _target || { name: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2101,6 +2137,7 @@ reader.len = end;
 }
 message = _target || { entries: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2113,7 +2150,7 @@ if (wireType !== 2)
 break;
 if (!(message.entries && message.entries.length))
 message.entries = [];
-message.entries.push($root.stratalog.v1.ConfigEntry.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.entries.push($root.stratalog.v1.ConfigEntry.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -2171,6 +2208,7 @@ reader.len = end;
 }
 message = _target || { key: "", value: "", source: 0, documentation: "", note: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2268,6 +2306,7 @@ reader.len = end;
 }
 message = _target || { topics: [], includeInternal: false, onlyProblems: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2280,7 +2319,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -2343,6 +2382,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2355,7 +2395,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PartitionStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PartitionStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -2435,6 +2475,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partition: 0, leader: null, replicas: [], targetReplicas: [], problems: [], logStartOffset: 0, highWatermark: 0, visibleEnd: 0, logBytes: 0, segmentCount: 0, tiers: null, recordCount: null, standbys: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2471,13 +2512,14 @@ if (wireType !== 2)
 break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
-message.replicas.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.replicas.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
 if (wireType === 2) {
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
+$packed(reader);
 reader.int32s(message.targetReplicas);
 continue;
 }
@@ -2485,13 +2527,14 @@ if (wireType !== 0)
 break;
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
-message.targetReplicas.push(reader.int32());
+$entry(), message.targetReplicas.push(reader.int32());
 continue;
 }
 case 7: {
 if (wireType === 2) {
 if (!(message.problems && message.problems.length))
 message.problems = [];
+$packed(reader);
 reader.int32s(message.problems);
 continue;
 }
@@ -2499,7 +2542,7 @@ if (wireType !== 0)
 break;
 if (!(message.problems && message.problems.length))
 message.problems = [];
-message.problems.push(reader.int32());
+$entry(), message.problems.push(reader.int32());
 continue;
 }
 case 8: {
@@ -2549,7 +2592,7 @@ if (wireType !== 2)
 break;
 if (!(message.standbys && message.standbys.length))
 message.standbys = [];
-message.standbys.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.standbys.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -2603,6 +2646,7 @@ reader.len = end;
 }
 message = _target || { localStartOffset: 0, remoteEndOffset: 0, remoteBytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2687,6 +2731,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, generation: 0, role: 0, logEndOffset: 0, lagOffsets: 0, live: false, caughtUp: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2809,6 +2854,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, replicas: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2832,6 +2878,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
+$packed(reader);
 reader.int32s(message.replicas);
 continue;
 }
@@ -2839,7 +2886,7 @@ if (wireType !== 0)
 break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
-message.replicas.push(reader.int32());
+$entry(), message.replicas.push(reader.int32());
 continue;
 }
 case 4: {
@@ -2903,6 +2950,7 @@ reader.len = end;
 }
 message = _target || { replicas: [], targetReplicas: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -2914,6 +2962,7 @@ case 1: {
 if (wireType === 2) {
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
+$packed(reader);
 reader.int32s(message.replicas);
 continue;
 }
@@ -2921,13 +2970,14 @@ if (wireType !== 0)
 break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
-message.replicas.push(reader.int32());
+$entry(), message.replicas.push(reader.int32());
 continue;
 }
 case 2: {
 if (wireType === 2) {
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
+$packed(reader);
 reader.int32s(message.targetReplicas);
 continue;
 }
@@ -2935,7 +2985,7 @@ if (wireType !== 0)
 break;
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
-message.targetReplicas.push(reader.int32());
+$entry(), message.targetReplicas.push(reader.int32());
 continue;
 }
 }
@@ -2989,6 +3039,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3063,6 +3114,7 @@ reader.len = end;
 }
 message = _target || { replicas: [], targetReplicas: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3074,6 +3126,7 @@ case 1: {
 if (wireType === 2) {
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
+$packed(reader);
 reader.int32s(message.replicas);
 continue;
 }
@@ -3081,13 +3134,14 @@ if (wireType !== 0)
 break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
-message.replicas.push(reader.int32());
+$entry(), message.replicas.push(reader.int32());
 continue;
 }
 case 2: {
 if (wireType === 2) {
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
+$packed(reader);
 reader.int32s(message.targetReplicas);
 continue;
 }
@@ -3095,7 +3149,7 @@ if (wireType !== 0)
 break;
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
-message.targetReplicas.push(reader.int32());
+$entry(), message.targetReplicas.push(reader.int32());
 continue;
 }
 }
@@ -3149,6 +3203,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, brokerId: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3221,6 +3276,7 @@ reader.len = end;
 }
 message = _target || { leader: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3289,6 +3345,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, undo: false, validateOnly: false, force: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3373,6 +3430,7 @@ reader.len = end;
 }
 message = _target || { broker: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3439,6 +3497,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, cancel: false, validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3517,6 +3576,7 @@ reader.len = end;
 }
 message = _target || { broker: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3575,6 +3635,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3636,6 +3697,7 @@ reader.len = end;
 }
 message = _target || { leaderId: 0, leaderEpoch: 0, highWatermark: 0, voters: [], observers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3666,7 +3728,7 @@ if (wireType !== 2)
 break;
 if (!(message.voters && message.voters.length))
 message.voters = [];
-message.voters.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.voters.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -3674,7 +3736,7 @@ if (wireType !== 2)
 break;
 if (!(message.observers && message.observers.length))
 message.observers = [];
-message.observers.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.observers.push($root.stratalog.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -3726,6 +3788,7 @@ reader.len = end;
 }
 message = _target || { featureLevel: 0, validateOnly: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3797,6 +3860,7 @@ reader.len = end;
 }
 message = _target || { featureLevel: 0, previousFeatureLevel: 0, changes: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3821,7 +3885,7 @@ if (wireType !== 2)
 break;
 if (!(message.changes && message.changes.length))
 message.changes = [];
-message.changes.push(reader.stringVerify());
+$entry(), message.changes.push(reader.stringVerify());
 continue;
 }
 }
@@ -3878,6 +3942,7 @@ reader.len = end;
 }
 message = _target || { user: "", verifiers: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -3896,7 +3961,7 @@ if (wireType !== 2)
 break;
 if (!(message.verifiers && message.verifiers.length))
 message.verifiers = [];
-message.verifiers.push($root.stratalog.v1.PasswordVerifier.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.verifiers.push($root.stratalog.v1.PasswordVerifier.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -3956,6 +4021,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4015,6 +4081,7 @@ reader.len = end;
 }
 message = _target || { mechanism: 0, salt: $noBytes, iterations: 0, storedKey: $noBytes, serverKey: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4104,6 +4171,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4156,6 +4224,7 @@ reader.len = end;
 }
 message = _target || { users: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4168,7 +4237,7 @@ if (wireType !== 2)
 break;
 if (!(message.users && message.users.length))
 message.users = [];
-message.users.push($root.stratalog.v1.ExportedUser.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.users.push($root.stratalog.v1.ExportedUser.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -4221,6 +4290,7 @@ reader.len = end;
 }
 message = _target || { name: "", verifiers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4239,7 +4309,7 @@ if (wireType !== 2)
 break;
 if (!(message.verifiers && message.verifiers.length))
 message.verifiers = [];
-message.verifiers.push($root.stratalog.v1.PasswordVerifier.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.verifiers.push($root.stratalog.v1.PasswordVerifier.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -4293,6 +4363,7 @@ reader.len = end;
 }
 message = _target || { user: "", validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4363,6 +4434,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4415,6 +4487,7 @@ reader.len = end;
 }
 message = _target || { users: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4427,7 +4500,7 @@ if (wireType !== 2)
 break;
 if (!(message.users && message.users.length))
 message.users = [];
-message.users.push(reader.stringVerify());
+$entry(), message.users.push(reader.stringVerify());
 continue;
 }
 }
@@ -4478,6 +4551,7 @@ reader.len = end;
 }
 message = _target || { users: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4490,7 +4564,7 @@ if (wireType !== 2)
 break;
 if (!(message.users && message.users.length))
 message.users = [];
-message.users.push($root.stratalog.v1.UserInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.users.push($root.stratalog.v1.UserInfo.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -4542,6 +4616,7 @@ reader.len = end;
 }
 message = _target || { name: "", mechanisms: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4559,6 +4634,7 @@ case 2: {
 if (wireType === 2) {
 if (!(message.mechanisms && message.mechanisms.length))
 message.mechanisms = [];
+$packed(reader);
 reader.int32s(message.mechanisms);
 continue;
 }
@@ -4566,7 +4642,7 @@ if (wireType !== 0)
 break;
 if (!(message.mechanisms && message.mechanisms.length))
 message.mechanisms = [];
-message.mechanisms.push(reader.int32());
+$entry(), message.mechanisms.push(reader.int32());
 continue;
 }
 }
@@ -4672,6 +4748,7 @@ reader.len = end;
 }
 message = _target || { resourceType: 0, patternType: 0, resourceName: "", principal: "", host: "", operation: 0, permission: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4775,6 +4852,7 @@ reader.len = end;
 }
 message = _target || { acls: [], validateOnly: false, commandId: "", allowUnenforced: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4787,7 +4865,7 @@ if (wireType !== 2)
 break;
 if (!(message.acls && message.acls.length))
 message.acls = [];
-message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -4856,6 +4934,7 @@ reader.len = end;
 }
 message = _target || { warnings: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -4868,7 +4947,7 @@ if (wireType !== 2)
 break;
 if (!(message.warnings && message.warnings.length))
 message.warnings = [];
-message.warnings.push(reader.stringVerify());
+$entry(), message.warnings.push(reader.stringVerify());
 continue;
 }
 }
@@ -4930,6 +5009,7 @@ reader.len = end;
 }
 message = _target || { resourceType: 0, patternType: 0, resourceName: null, principal: null, host: null, operation: 0, permission: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5031,6 +5111,7 @@ reader.len = end;
 }
 message = _target || { filters: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5043,7 +5124,7 @@ if (wireType !== 2)
 break;
 if (!(message.filters && message.filters.length))
 message.filters = [];
-message.filters.push($root.stratalog.v1.AclFilter.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.filters.push($root.stratalog.v1.AclFilter.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -5106,6 +5187,7 @@ reader.len = end;
 }
 message = _target || { acls: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5118,7 +5200,7 @@ if (wireType !== 2)
 break;
 if (!(message.acls && message.acls.length))
 message.acls = [];
-message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -5168,6 +5250,7 @@ reader.len = end;
 }
 message = _target || { filter: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5229,6 +5312,7 @@ reader.len = end;
 }
 message = _target || { acls: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5241,7 +5325,7 @@ if (wireType !== 2)
 break;
 if (!(message.acls && message.acls.length))
 message.acls = [];
-message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.acls.push($root.stratalog.v1.Acl.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -5295,6 +5379,7 @@ reader.len = end;
 }
 message = _target || { user: null, clientId: null, ip: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5377,6 +5462,7 @@ reader.len = end;
 }
 message = _target || { entity: null, set: {}, unset: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5423,7 +5509,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.set, key);
-message.set[key] = value;
+$entry(), message.set[key] = value;
 continue;
 }
 case 3: {
@@ -5431,7 +5517,7 @@ if (wireType !== 2)
 break;
 if (!(message.unset && message.unset.length))
 message.unset = [];
-message.unset.push(reader.stringVerify());
+$entry(), message.unset.push(reader.stringVerify());
 continue;
 }
 case 4: {
@@ -5491,6 +5577,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5540,6 +5627,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5592,6 +5680,7 @@ reader.len = end;
 }
 message = _target || { entities: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5604,7 +5693,7 @@ if (wireType !== 2)
 break;
 if (!(message.entities && message.entities.length))
 message.entities = [];
-message.entities.push($root.stratalog.v1.EntityQuotas.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.entities.push($root.stratalog.v1.EntityQuotas.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -5657,6 +5746,7 @@ reader.len = end;
 }
 message = _target || { entity: null, quotas: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5703,7 +5793,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.quotas, key);
-message.quotas[key] = value;
+$entry(), message.quotas[key] = value;
 continue;
 }
 }
@@ -5753,6 +5843,7 @@ reader.len = end;
 }
 message = _target || { brokerId: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5814,6 +5905,7 @@ reader.len = end;
 }
 message = _target || { entries: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5826,7 +5918,7 @@ if (wireType !== 2)
 break;
 if (!(message.entries && message.entries.length))
 message.entries = [];
-message.entries.push($root.stratalog.v1.BrokerConfigEntry.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.entries.push($root.stratalog.v1.BrokerConfigEntry.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -5884,6 +5976,7 @@ reader.len = end;
 }
 message = _target || { key: "", value: null, source: 0, changeable: false, documentation: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -5987,6 +6080,7 @@ reader.len = end;
 }
 message = _target || { brokerId: null, set: {}, unset: [], validateOnly: false, commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6033,7 +6127,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.set, key);
-message.set[key] = value;
+$entry(), message.set[key] = value;
 continue;
 }
 case 3: {
@@ -6041,7 +6135,7 @@ if (wireType !== 2)
 break;
 if (!(message.unset && message.unset.length))
 message.unset = [];
-message.unset.push(reader.stringVerify());
+$entry(), message.unset.push(reader.stringVerify());
 continue;
 }
 case 4: {
@@ -6101,6 +6195,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6152,6 +6247,7 @@ reader.len = end;
 }
 message = _target || { withPlan: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6235,6 +6331,7 @@ reader.len = end;
 }
 message = _target || { state: 0, obstacle: "", brokers: [], movingCount: 0, steps: [], stepCount: 0, bytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6259,7 +6356,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BrokerBalance.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BrokerBalance.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -6273,7 +6370,7 @@ if (wireType !== 2)
 break;
 if (!(message.steps && message.steps.length))
 message.steps = [];
-message.steps.push($root.stratalog.v1.BalanceStep.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.steps.push($root.stratalog.v1.BalanceStep.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
@@ -6349,6 +6446,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, rack: "", replicaCount: 0, leaderCount: 0, logBytes: 0, writtenBytesPerSecond: 0, diskBytes: 0, diskFreeBytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6459,6 +6557,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, from: [], to: [], bytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6482,6 +6581,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.from && message.from.length))
 message.from = [];
+$packed(reader);
 reader.int32s(message.from);
 continue;
 }
@@ -6489,13 +6589,14 @@ if (wireType !== 0)
 break;
 if (!(message.from && message.from.length))
 message.from = [];
-message.from.push(reader.int32());
+$entry(), message.from.push(reader.int32());
 continue;
 }
 case 4: {
 if (wireType === 2) {
 if (!(message.to && message.to.length))
 message.to = [];
+$packed(reader);
 reader.int32s(message.to);
 continue;
 }
@@ -6503,7 +6604,7 @@ if (wireType !== 0)
 break;
 if (!(message.to && message.to.length))
 message.to = [];
-message.to.push(reader.int32());
+$entry(), message.to.push(reader.int32());
 continue;
 }
 case 5: {
@@ -6567,6 +6668,7 @@ reader.len = end;
 }
 message = _target || { action: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6625,6 +6727,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6674,6 +6777,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6726,6 +6830,7 @@ reader.len = end;
 }
 message = _target || { brokers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6738,7 +6843,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BucketCheck.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BucketCheck.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -6792,6 +6897,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, url: "", error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6864,6 +6970,7 @@ reader.len = end;
 }
 message = _target || { topic: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6928,6 +7035,7 @@ reader.len = end;
 }
 message = _target || { partitions: [], brokers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -6940,7 +7048,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TieredPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TieredPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -6948,7 +7056,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BucketBroker.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BucketBroker.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -7009,6 +7117,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, leaderId: 0, isUploadEnabled: false, status: null, problems: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7051,7 +7160,7 @@ if (wireType !== 2)
 break;
 if (!(message.problems && message.problems.length))
 message.problems = [];
-message.problems.push(reader.stringVerify());
+$entry(), message.problems.push(reader.stringVerify());
 continue;
 }
 }
@@ -7113,6 +7222,7 @@ reader.len = end;
 }
 message = _target || { logStartOffset: 0, localStartOffset: 0, remoteEndOffset: 0, remoteBytes: 0, objectCount: 0, pendingBytes: 0, pendingAgeMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7213,6 +7323,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, error: null, usage: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7293,6 +7404,7 @@ reader.len = end;
 }
 message = _target || { url: "", memoryBytes: 0, requests: [], problems: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7317,7 +7429,7 @@ if (wireType !== 2)
 break;
 if (!(message.requests && message.requests.length))
 message.requests = [];
-message.requests.push($root.stratalog.v1.BucketRequestCount.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.requests.push($root.stratalog.v1.BucketRequestCount.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -7325,7 +7437,7 @@ if (wireType !== 2)
 break;
 if (!(message.problems && message.problems.length))
 message.problems = [];
-message.problems.push(reader.stringVerify());
+$entry(), message.problems.push(reader.stringVerify());
 continue;
 }
 }
@@ -7381,6 +7493,7 @@ reader.len = end;
 }
 message = _target || { kind: "", outcome: "", count: 0, bytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7463,6 +7576,7 @@ reader.len = end;
 }
 message = _target || { topic: "", timeoutMs: 0, overwrite: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7536,6 +7650,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7548,7 +7663,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.SyncedPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.SyncedPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -7604,6 +7719,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, remoteEndOffset: 0, hasOpenTransaction: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7704,6 +7820,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, host: "", port: 0, rack: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7786,6 +7903,7 @@ reader.len = end;
 }
 message = _target || { leaderId: 0, leaderEpoch: 0, endpoint: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7871,6 +7989,7 @@ reader.len = end;
 }
 message = _target || { code: 0, reason: "", message: "", retriable: false, hint: "", leader: null, metadata: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -7947,7 +8066,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.metadata, key);
-message.metadata[key] = value;
+$entry(), message.metadata[key] = value;
 continue;
 }
 }
@@ -7999,6 +8118,7 @@ reader.len = end;
 }
 message = _target || { producerId: 0, producerEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8071,6 +8191,7 @@ reader.len = end;
 }
 message = _target || { user: "", clientId: "", address: "", isStoredUser: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8155,6 +8276,7 @@ reader.len = end;
 }
 message = _target || { foundingId: "", recoveryCount: 0, hasSites: false, isCutOff: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8233,6 +8355,7 @@ reader.len = end;
 }
 message = _target || { checksBucket: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8328,6 +8451,7 @@ reader.len = end;
 }
 message = _target || { clusterId: "", controllerId: 0, brokerId: 0, version: "", brokers: [], problems: [], metadataOffset: 0, partitions: null, untoldProblemCount: 0, featureLevel: 0, notices: [], causes: [], foundingId: "", incidents: [], tolerance: null, history: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8364,7 +8488,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BrokerInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BrokerInfo.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
@@ -8372,7 +8496,7 @@ if (wireType !== 2)
 break;
 if (!(message.problems && message.problems.length))
 message.problems = [];
-message.problems.push(reader.stringVerify());
+$entry(), message.problems.push(reader.stringVerify());
 continue;
 }
 case 7: {
@@ -8404,7 +8528,7 @@ if (wireType !== 2)
 break;
 if (!(message.notices && message.notices.length))
 message.notices = [];
-message.notices.push(reader.stringVerify());
+$entry(), message.notices.push(reader.stringVerify());
 continue;
 }
 case 12: {
@@ -8412,7 +8536,7 @@ if (wireType !== 2)
 break;
 if (!(message.causes && message.causes.length))
 message.causes = [];
-message.causes.push($root.stratalog.v1.ClusterProblem.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.causes.push($root.stratalog.v1.ClusterProblem.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 13: {
@@ -8426,7 +8550,7 @@ if (wireType !== 2)
 break;
 if (!(message.incidents && message.incidents.length))
 message.incidents = [];
-message.incidents.push($root.stratalog.v1.Incident.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.incidents.push($root.stratalog.v1.Incident.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 15: {
@@ -8486,6 +8610,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8537,6 +8662,7 @@ reader.len = end;
 }
 message = _target || { history: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8601,6 +8727,7 @@ reader.len = end;
 }
 message = _target || { brokers: 0, hosts: 0, zones: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8687,6 +8814,7 @@ reader.len = end;
 }
 message = _target || { kind: "", severity: 0, title: "", text: "", sinceAtMs: 0, place: null, command: "", consequence: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8792,6 +8920,7 @@ reader.len = end;
 }
 message = _target || { problem: null, partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8810,7 +8939,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.IncidentPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.IncidentPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -8864,6 +8993,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, endOffset: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -8953,6 +9083,7 @@ reader.len = end;
 }
 message = _target || { brokerId: null, topic: null, partition: null, offset: null, group: null, memberId: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9051,6 +9182,7 @@ reader.len = end;
 }
 message = _target || { total: 0, leaderless: 0, underReplicated: 0, moving: 0, fragile: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9170,6 +9302,7 @@ reader.len = end;
 }
 message = _target || { endpoint: null, state: 0, pid: 0, leaderCount: 0, replicaCount: 0, logBytes: 0, startedAtMs: 0, version: "", drained: false, decommissioning: false, problems: [], diskFreeBytes: 0, diskBytes: 0, featureLevelMax: 0, unreachableSinceAtMs: 0, hostName: "", site: "", standby: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9242,7 +9375,7 @@ if (wireType !== 2)
 break;
 if (!(message.problems && message.problems.length))
 message.problems = [];
-message.problems.push(reader.stringVerify());
+$entry(), message.problems.push(reader.stringVerify());
 continue;
 }
 case 12: {
@@ -9341,6 +9474,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9397,6 +9531,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, nowMs: 0, hosts: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9421,7 +9556,7 @@ if (wireType !== 2)
 break;
 if (!(message.hosts && message.hosts.length))
 message.hosts = [];
-message.hosts.push($root.stratalog.v1.BrokerHost.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.hosts.push($root.stratalog.v1.BrokerHost.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -9499,6 +9634,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, error: null, clockAheadMs: 0, roundTripMs: 0, openFiles: 0, openFilesMax: 0, threadPoolSize: 0, nodeVersion: "", platform: "", cpuCount: 0, processMemoryBytes: 0, hostMemoryBytes: 0, certificates: [], settings: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9583,7 +9719,7 @@ if (wireType !== 2)
 break;
 if (!(message.certificates && message.certificates.length))
 message.certificates = [];
-message.certificates.push($root.stratalog.v1.CertificateExpiry.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.certificates.push($root.stratalog.v1.CertificateExpiry.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 14: {
@@ -9619,7 +9755,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.settings, key);
-message.settings[key] = value;
+$entry(), message.settings[key] = value;
 continue;
 }
 }
@@ -9671,6 +9807,7 @@ reader.len = end;
 }
 message = _target || { setting: "", expiresAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9746,6 +9883,7 @@ reader.len = end;
 }
 message = _target || { topics: [], includeInternal: false, wait: null, partitions: [], wantsCurrent: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9758,7 +9896,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -9777,6 +9915,7 @@ case 4: {
 if (wireType === 2) {
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
+$packed(reader);
 reader.int32s(message.partitions);
 continue;
 }
@@ -9784,7 +9923,7 @@ if (wireType !== 0)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push(reader.int32());
+$entry(), message.partitions.push(reader.int32());
 continue;
 }
 case 5: {
@@ -9846,6 +9985,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, leaderEpoch: 0, maxMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9936,6 +10076,7 @@ reader.len = end;
 }
 message = _target || { topics: [], brokers: [], clusterId: "", metadataOffset: 0, isStandby: false, history: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -9948,7 +10089,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push($root.stratalog.v1.TopicInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.topics.push($root.stratalog.v1.TopicInfo.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -9956,7 +10097,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BrokerEndpoint.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BrokerEndpoint.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -10048,6 +10189,7 @@ reader.len = end;
 }
 message = _target || { name: "", topicId: $noBytes, error: null, partitions: [], configs: {}, replicationFactor: 0, internal: false, wantedReplicationFactor: 0, hasDefaultReplicationFactor: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10078,7 +10220,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PartitionInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PartitionInfo.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -10114,7 +10256,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.configs, key);
-message.configs[key] = value;
+$entry(), message.configs[key] = value;
 continue;
 }
 case 6: {
@@ -10210,6 +10352,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, leader: null, replicas: [], error: null, logStartOffset: 0, visibleEnd: 0, highWatermark: 0, logBytes: 0, segmentCount: 0, liveReplicas: [], targetReplicas: [], liveStandbys: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10233,6 +10376,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
+$packed(reader);
 reader.int32s(message.replicas);
 continue;
 }
@@ -10240,7 +10384,7 @@ if (wireType !== 0)
 break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
-message.replicas.push(reader.int32());
+$entry(), message.replicas.push(reader.int32());
 continue;
 }
 case 4: {
@@ -10283,6 +10427,7 @@ case 10: {
 if (wireType === 2) {
 if (!(message.liveReplicas && message.liveReplicas.length))
 message.liveReplicas = [];
+$packed(reader);
 reader.int32s(message.liveReplicas);
 continue;
 }
@@ -10290,13 +10435,14 @@ if (wireType !== 0)
 break;
 if (!(message.liveReplicas && message.liveReplicas.length))
 message.liveReplicas = [];
-message.liveReplicas.push(reader.int32());
+$entry(), message.liveReplicas.push(reader.int32());
 continue;
 }
 case 11: {
 if (wireType === 2) {
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
+$packed(reader);
 reader.int32s(message.targetReplicas);
 continue;
 }
@@ -10304,13 +10450,14 @@ if (wireType !== 0)
 break;
 if (!(message.targetReplicas && message.targetReplicas.length))
 message.targetReplicas = [];
-message.targetReplicas.push(reader.int32());
+$entry(), message.targetReplicas.push(reader.int32());
 continue;
 }
 case 12: {
 if (wireType === 2) {
 if (!(message.liveStandbys && message.liveStandbys.length))
 message.liveStandbys = [];
+$packed(reader);
 reader.int32s(message.liveStandbys);
 continue;
 }
@@ -10318,7 +10465,7 @@ if (wireType !== 0)
 break;
 if (!(message.liveStandbys && message.liveStandbys.length))
 message.liveStandbys = [];
-message.liveStandbys.push(reader.int32());
+$entry(), message.liveStandbys.push(reader.int32());
 continue;
 }
 }
@@ -10376,6 +10523,7 @@ reader.len = end;
 }
 message = _target || { includesControllers: false, topic: "", partitions: [], ignoresBucket: false, promotedSite: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10399,6 +10547,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
+$packed(reader);
 reader.int32s(message.partitions);
 continue;
 }
@@ -10406,7 +10555,7 @@ if (wireType !== 0)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push(reader.int32());
+$entry(), message.partitions.push(reader.int32());
 continue;
 }
 case 4: {
@@ -10468,6 +10617,7 @@ reader.len = end;
 }
 message = _target || { scope: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10556,6 +10706,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, brokerId: 0, source: 0, endOffset: 0, knownEndOffset: 0, lastTimestampMs: 0, bucket: null, unconfirmedCount: 0, mayLackKeys: false, olderCopy: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10678,6 +10829,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, directory: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10746,6 +10898,7 @@ reader.len = end;
 }
 message = _target || { endOffset: 0, isSource: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10814,6 +10967,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, lastTimestampMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10883,6 +11037,7 @@ reader.len = end;
 }
 message = _target || { site: "", purgedTopics: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10901,7 +11056,7 @@ if (wireType !== 2)
 break;
 if (!(message.purgedTopics && message.purgedTopics.length))
 message.purgedTopics = [];
-message.purgedTopics.push(reader.stringVerify());
+$entry(), message.purgedTopics.push(reader.stringVerify());
 continue;
 }
 }
@@ -10970,6 +11125,7 @@ reader.len = end;
 }
 message = _target || { planId: "", clusterId: "", survivorIds: [], lostBrokerIds: [], controllers: null, partitions: [], resumedCount: 0, unaffectedCount: 0, featureLevel: 0, promotion: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -10993,6 +11149,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.survivorIds && message.survivorIds.length))
 message.survivorIds = [];
+$packed(reader);
 reader.int32s(message.survivorIds);
 continue;
 }
@@ -11000,13 +11157,14 @@ if (wireType !== 0)
 break;
 if (!(message.survivorIds && message.survivorIds.length))
 message.survivorIds = [];
-message.survivorIds.push(reader.int32());
+$entry(), message.survivorIds.push(reader.int32());
 continue;
 }
 case 4: {
 if (wireType === 2) {
 if (!(message.lostBrokerIds && message.lostBrokerIds.length))
 message.lostBrokerIds = [];
+$packed(reader);
 reader.int32s(message.lostBrokerIds);
 continue;
 }
@@ -11014,7 +11172,7 @@ if (wireType !== 0)
 break;
 if (!(message.lostBrokerIds && message.lostBrokerIds.length))
 message.lostBrokerIds = [];
-message.lostBrokerIds.push(reader.int32());
+$entry(), message.lostBrokerIds.push(reader.int32());
 continue;
 }
 case 5: {
@@ -11028,7 +11186,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PartitionRecoveryPlan.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PartitionRecoveryPlan.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 7: {
@@ -11104,6 +11262,7 @@ reader.len = end;
 }
 message = _target || { scope: null, planId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11178,6 +11337,7 @@ reader.len = end;
 }
 message = _target || { group: "", topic: "", partition: 0, from: 0, to: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11273,6 +11433,7 @@ reader.len = end;
 }
 message = _target || { producerId: 0, transactionalId: "", isCommitted: false, isIncomplete: false, partitions: [], reason: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11309,7 +11470,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push(reader.stringVerify());
+$entry(), message.partitions.push(reader.stringVerify());
 continue;
 }
 case 6: {
@@ -11369,6 +11530,7 @@ reader.len = end;
 }
 message = _target || { loweredOffsets: [], transactions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11381,7 +11543,7 @@ if (wireType !== 2)
 break;
 if (!(message.loweredOffsets && message.loweredOffsets.length))
 message.loweredOffsets = [];
-message.loweredOffsets.push($root.stratalog.v1.LoweredOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.loweredOffsets.push($root.stratalog.v1.LoweredOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -11389,7 +11551,7 @@ if (wireType !== 2)
 break;
 if (!(message.transactions && message.transactions.length))
 message.transactions = [];
-message.transactions.push($root.stratalog.v1.ResolvedTransaction.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.transactions.push($root.stratalog.v1.ResolvedTransaction.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -11437,6 +11599,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11495,6 +11658,7 @@ reader.len = end;
 }
 message = _target || { brokerId: 0, sites: [], standby: null, currentSwitch: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11513,7 +11677,7 @@ if (wireType !== 2)
 break;
 if (!(message.sites && message.sites.length))
 message.sites = [];
-message.sites.push($root.stratalog.v1.SiteDescription.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.sites.push($root.stratalog.v1.SiteDescription.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -11583,6 +11747,7 @@ reader.len = end;
 }
 message = _target || { name: "", isActive: false, brokerIds: [], unreachableBrokerIds: [], unreachableSinceAtMs: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11606,6 +11771,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.brokerIds && message.brokerIds.length))
 message.brokerIds = [];
+$packed(reader);
 reader.int32s(message.brokerIds);
 continue;
 }
@@ -11613,13 +11779,14 @@ if (wireType !== 0)
 break;
 if (!(message.brokerIds && message.brokerIds.length))
 message.brokerIds = [];
-message.brokerIds.push(reader.int32());
+$entry(), message.brokerIds.push(reader.int32());
 continue;
 }
 case 4: {
 if (wireType === 2) {
 if (!(message.unreachableBrokerIds && message.unreachableBrokerIds.length))
 message.unreachableBrokerIds = [];
+$packed(reader);
 reader.int32s(message.unreachableBrokerIds);
 continue;
 }
@@ -11627,7 +11794,7 @@ if (wireType !== 0)
 break;
 if (!(message.unreachableBrokerIds && message.unreachableBrokerIds.length))
 message.unreachableBrokerIds = [];
-message.unreachableBrokerIds.push(reader.int32());
+$entry(), message.unreachableBrokerIds.push(reader.int32());
 continue;
 }
 case 5: {
@@ -11696,6 +11863,7 @@ reader.len = end;
 }
 message = _target || { lagMs: null, lagBytes: null, partitionCount: 0, missingCount: 0, unknownCount: 0, metadata: null, worstPartitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11744,7 +11912,7 @@ if (wireType !== 2)
 break;
 if (!(message.worstPartitions && message.worstPartitions.length))
 message.worstPartitions = [];
-message.worstPartitions.push($root.stratalog.v1.PartitionStandby.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.worstPartitions.push($root.stratalog.v1.PartitionStandby.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -11804,6 +11972,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, state: "", brokerId: null, lagMs: null, lagBytes: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11902,6 +12071,7 @@ reader.len = end;
 }
 message = _target || { to: "", phase: "", remainingCount: 0, obstacle: "", hint: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -11986,6 +12156,7 @@ reader.len = end;
 }
 message = _target || { site: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12044,6 +12215,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12114,6 +12286,7 @@ reader.len = end;
 }
 message = _target || { name: "", replicationFactor: 0, configs: {}, inheritedConfigs: {}, clusterId: "", directoryName: "", topicId: "", stamps: [], commandId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12166,7 +12339,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.configs, key);
-message.configs[key] = value;
+$entry(), message.configs[key] = value;
 continue;
 }
 case 4: {
@@ -12202,7 +12375,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.inheritedConfigs, key);
-message.inheritedConfigs[key] = value;
+$entry(), message.inheritedConfigs[key] = value;
 continue;
 }
 case 5: {
@@ -12228,7 +12401,7 @@ if (wireType !== 2)
 break;
 if (!(message.stamps && message.stamps.length))
 message.stamps = [];
-message.stamps.push(reader.stringVerify());
+$entry(), message.stamps.push(reader.stringVerify());
 continue;
 }
 case 9: {
@@ -12285,6 +12458,7 @@ reader.len = end;
 }
 message = _target || { pinnedKeys: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12297,7 +12471,7 @@ if (wireType !== 2)
 break;
 if (!(message.pinnedKeys && message.pinnedKeys.length))
 message.pinnedKeys = [];
-message.pinnedKeys.push(reader.stringVerify());
+$entry(), message.pinnedKeys.push(reader.stringVerify());
 continue;
 }
 }
@@ -12349,6 +12523,7 @@ reader.len = end;
 }
 message = _target || { cursor: null, transactionWaitMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12417,6 +12592,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, after: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12489,6 +12665,7 @@ reader.len = end;
 }
 message = _target || { entries: [], next: null, deniedGroups: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12501,7 +12678,7 @@ if (wireType !== 2)
 break;
 if (!(message.entries && message.entries.length))
 message.entries = [];
-message.entries.push($root.stratalog.v1.GroupStateEntry.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.entries.push($root.stratalog.v1.GroupStateEntry.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -12515,7 +12692,7 @@ if (wireType !== 2)
 break;
 if (!(message.deniedGroups && message.deniedGroups.length))
 message.deniedGroups = [];
-message.deniedGroups.push(reader.stringVerify());
+$entry(), message.deniedGroups.push(reader.stringVerify());
 continue;
 }
 }
@@ -12575,6 +12752,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", protocol: null, settings: null, offset: null, queue: null, controls: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12672,6 +12850,7 @@ reader.len = end;
 }
 message = _target || { isClassic: false, protocolType: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12739,6 +12918,7 @@ reader.len = end;
 }
 message = _target || { settings: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12779,7 +12959,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.settings, key);
-message.settings[key] = value;
+$entry(), message.settings[key] = value;
 continue;
 }
 }
@@ -12837,6 +13017,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partition: 0, offset: 0, leaderEpoch: 0, metadata: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12931,6 +13112,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partition: 0, endOffset: 0, openOffsets: [], attempts: [], notBeforeMs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -12960,6 +13142,7 @@ case 4: {
 if (wireType === 2) {
 if (!(message.openOffsets && message.openOffsets.length))
 message.openOffsets = [];
+$packed(reader);
 $numbers(reader.int64s(message.openOffsets), message.openOffsets);
 continue;
 }
@@ -12967,13 +13150,14 @@ if (wireType !== 0)
 break;
 if (!(message.openOffsets && message.openOffsets.length))
 message.openOffsets = [];
-message.openOffsets.push($number(reader.int64()));
+$entry(), message.openOffsets.push($number(reader.int64()));
 continue;
 }
 case 5: {
 if (wireType === 2) {
 if (!(message.attempts && message.attempts.length))
 message.attempts = [];
+$packed(reader);
 reader.uint32s(message.attempts);
 continue;
 }
@@ -12981,13 +13165,14 @@ if (wireType !== 0)
 break;
 if (!(message.attempts && message.attempts.length))
 message.attempts = [];
-message.attempts.push(reader.uint32());
+$entry(), message.attempts.push(reader.uint32());
 continue;
 }
 case 6: {
 if (wireType === 2) {
 if (!(message.notBeforeMs && message.notBeforeMs.length))
 message.notBeforeMs = [];
+$packed(reader);
 $numbers(reader.int64s(message.notBeforeMs), message.notBeforeMs);
 continue;
 }
@@ -12995,7 +13180,7 @@ if (wireType !== 0)
 break;
 if (!(message.notBeforeMs && message.notBeforeMs.length))
 message.notBeforeMs = [];
-message.notBeforeMs.push($number(reader.int64()));
+$entry(), message.notBeforeMs.push($number(reader.int64()));
 continue;
 }
 }
@@ -13047,6 +13232,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, controls: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13123,6 +13309,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", protocol: null, settings: null, offset: null, queue: null, controls: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13216,6 +13403,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13292,6 +13480,7 @@ reader.len = end;
 }
 message = _target || { id: "", dueMs: 0, everyMs: 0, cron: "", timeZone: "", priority: 0, key: null, value: null, headers: [], keepsId: false, isPut: false, owner: null, sequence: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13352,7 +13541,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 10: {
@@ -13428,6 +13617,7 @@ reader.len = end;
 }
 message = _target || { queue: "", afterId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13497,6 +13687,7 @@ reader.len = end;
 }
 message = _target || { jobs: [], nextAfterId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13509,7 +13700,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -13574,6 +13765,7 @@ reader.len = end;
 }
 message = _target || { queue: "", importId: "", firstIndex: 0, jobs: [], replacesWaiting: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13604,7 +13796,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -13662,6 +13854,7 @@ reader.len = end;
 }
 message = _target || { hasBegun: false, importedCount: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13726,6 +13919,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13778,6 +13972,7 @@ reader.len = end;
 }
 message = _target || { scopes: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13790,7 +13985,7 @@ if (wireType !== 2)
 break;
 if (!(message.scopes && message.scopes.length))
 message.scopes = [];
-message.scopes.push($root.stratalog.v1.DynamicSettings.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.scopes.push($root.stratalog.v1.DynamicSettings.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -13843,6 +14038,7 @@ reader.len = end;
 }
 message = _target || { brokerId: null, settings: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -13889,7 +14085,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.settings, key);
-message.settings[key] = value;
+$entry(), message.settings[key] = value;
 continue;
 }
 }
@@ -13951,6 +14147,7 @@ reader.len = end;
 }
 message = _target || { queue: "", partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false, fair: false, perKey: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14051,6 +14248,7 @@ reader.len = end;
 }
 message = _target || { concurrency: 0, rateMax: 0, ratePeriodMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14136,6 +14334,7 @@ reader.len = end;
 }
 message = _target || { created: false, priorities: false, byKey: false, partitionCount: 0, featureLevel: 0, warnings: [], fair: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14178,7 +14377,7 @@ if (wireType !== 2)
 break;
 if (!(message.warnings && message.warnings.length))
 message.warnings = [];
-message.warnings.push(reader.stringVerify());
+$entry(), message.warnings.push(reader.stringVerify());
 continue;
 }
 case 7: {
@@ -14250,6 +14449,7 @@ reader.len = end;
 }
 message = _target || { start: null, want: 0, stop: false, results: [], takes: [], cancelledTakes: [], extend: false, wantAhead: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14280,7 +14480,7 @@ if (wireType !== 2)
 break;
 if (!(message.results && message.results.length))
 message.results = [];
-message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
@@ -14288,13 +14488,14 @@ if (wireType !== 2)
 break;
 if (!(message.takes && message.takes.length))
 message.takes = [];
-message.takes.push($root.stratalog.v1.JobTake.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.takes.push($root.stratalog.v1.JobTake.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 7: {
 if (wireType === 2) {
 if (!(message.cancelledTakes && message.cancelledTakes.length))
 message.cancelledTakes = [];
+$packed(reader);
 reader.uint32s(message.cancelledTakes);
 continue;
 }
@@ -14302,7 +14503,7 @@ if (wireType !== 0)
 break;
 if (!(message.cancelledTakes && message.cancelledTakes.length))
 message.cancelledTakes = [];
-message.cancelledTakes.push(reader.uint32());
+$entry(), message.cancelledTakes.push(reader.uint32());
 continue;
 }
 case 5: {
@@ -14368,6 +14569,7 @@ reader.len = end;
 }
 message = _target || { id: 0, count: 0, waitMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14448,6 +14650,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", lockMs: 0, exclusive: false, existingOnly: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14548,6 +14751,7 @@ reader.len = end;
 }
 message = _target || { jobs: [], settledCount: 0, refusals: [], lost: [], idle: false, taken: [], aheadCount: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14560,7 +14764,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -14574,7 +14778,7 @@ if (wireType !== 2)
 break;
 if (!(message.refusals && message.refusals.length))
 message.refusals = [];
-message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -14582,7 +14786,7 @@ if (wireType !== 2)
 break;
 if (!(message.lost && message.lost.length))
 message.lost = [];
-message.lost.push($root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.lost.push($root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -14596,7 +14800,7 @@ if (wireType !== 2)
 break;
 if (!(message.taken && message.taken.length))
 message.taken = [];
-message.taken.push($root.stratalog.v1.JobsTaken.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.taken.push($root.stratalog.v1.JobsTaken.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 7: {
@@ -14655,6 +14859,7 @@ reader.len = end;
 }
 message = _target || { id: 0, jobs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14673,7 +14878,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -14729,6 +14934,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, offset: 0, attempt: 0, epoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14820,6 +15026,7 @@ reader.len = end;
 }
 message = _target || { delivery: null, putAtMs: 0, key: null, value: null, headers: [], lockedUntilMs: 0, countedAttempts: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -14856,7 +15063,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
@@ -14920,6 +15127,7 @@ reader.len = end;
 }
 message = _target || { key: "", value: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15002,6 +15210,7 @@ reader.len = end;
 }
 message = _target || { delivery: null, done: null, retry: null, fail: null, extend: null, giveBack: null, doneWith: null, progress: null, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15121,6 +15330,7 @@ reader.len = end;
 }
 message = _target || { name: "", message: "", stack: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15195,6 +15405,7 @@ reader.len = end;
 }
 message = _target || { delayMs: null, isPostponed: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15263,6 +15474,7 @@ reader.len = end;
 }
 message = _target || { index: 0, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15333,6 +15545,7 @@ reader.len = end;
 }
 message = _target || { start: null, count: 0, waitMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15406,6 +15619,7 @@ reader.len = end;
 }
 message = _target || { jobs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15418,7 +15632,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -15473,6 +15687,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", results: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15497,7 +15712,7 @@ if (wireType !== 2)
 break;
 if (!(message.results && message.results.length))
 message.results = [];
-message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -15548,6 +15763,7 @@ reader.len = end;
 }
 message = _target || { refusals: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15560,7 +15776,7 @@ if (wireType !== 2)
 break;
 if (!(message.refusals && message.refusals.length))
 message.refusals = [];
-message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -15615,6 +15831,7 @@ reader.len = end;
 }
 message = _target || { queue: "", jobs: [], requestId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15633,7 +15850,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -15710,6 +15927,7 @@ reader.len = end;
 }
 message = _target || { id: "", delayMs: 0, everyMs: 0, key: null, value: null, headers: [], cron: "", timeZone: "", priority: 0, unlessPut: false, atMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15752,7 +15970,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 7: {
@@ -15837,6 +16055,7 @@ reader.len = end;
 }
 message = _target || { ids: [], pending: false, duplicates: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15849,7 +16068,7 @@ if (wireType !== 2)
 break;
 if (!(message.ids && message.ids.length))
 message.ids = [];
-message.ids.push(reader.stringVerify());
+$entry(), message.ids.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -15862,6 +16081,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.duplicates && message.duplicates.length))
 message.duplicates = [];
+$packed(reader);
 reader.uint32s(message.duplicates);
 continue;
 }
@@ -15869,7 +16089,7 @@ if (wireType !== 0)
 break;
 if (!(message.duplicates && message.duplicates.length))
 message.duplicates = [];
-message.duplicates.push(reader.uint32());
+$entry(), message.duplicates.push(reader.uint32());
 continue;
 }
 }
@@ -15921,6 +16141,7 @@ reader.len = end;
 }
 message = _target || { queue: "", id: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -15987,6 +16208,7 @@ reader.len = end;
 }
 message = _target || { cancelled: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16056,6 +16278,7 @@ reader.len = end;
 }
 message = _target || { queue: "", key: null, value: null, headers: [], timeoutMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16086,7 +16309,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -16142,6 +16365,7 @@ reader.len = end;
 }
 message = _target || { value: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16210,6 +16434,7 @@ reader.len = end;
 }
 message = _target || { queue: "", replyTo: "", correlationId: "", value: null, failure: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16292,6 +16517,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16345,6 +16571,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16430,6 +16657,7 @@ reader.len = end;
 }
 message = _target || { ready: 0, taken: 0, delayed: 0, dead: 0, oldestAtMs: 0, waitingWorkers: 0, partitions: [], scheduled: 0, controls: null, largestKeys: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16478,7 +16706,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.QueuePartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.QueuePartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 8: {
@@ -16549,6 +16777,7 @@ reader.len = end;
 }
 message = _target || { keys: [], unread: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16561,7 +16790,7 @@ if (wireType !== 2)
 break;
 if (!(message.keys && message.keys.length))
 message.keys = [];
-message.keys.push($root.stratalog.v1.KeyBacklog.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.keys.push($root.stratalog.v1.KeyBacklog.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -16621,6 +16850,7 @@ reader.len = end;
 }
 message = _target || { key: null, ready: 0, taken: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16701,6 +16931,7 @@ reader.len = end;
 }
 message = _target || { paused: false, rateLimit: null, bindings: [], formerBindings: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16725,7 +16956,7 @@ if (wireType !== 2)
 break;
 if (!(message.bindings && message.bindings.length))
 message.bindings = [];
-message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -16733,7 +16964,7 @@ if (wireType !== 2)
 break;
 if (!(message.formerBindings && message.formerBindings.length))
 message.formerBindings = [];
-message.formerBindings.push($root.stratalog.v1.FormerBindings.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.formerBindings.push($root.stratalog.v1.FormerBindings.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -16788,6 +17019,7 @@ reader.len = end;
 }
 message = _target || { bindings: [], startOffsets: [], endOffsets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16800,13 +17032,14 @@ if (wireType !== 2)
 break;
 if (!(message.bindings && message.bindings.length))
 message.bindings = [];
-message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
 if (wireType === 2) {
 if (!(message.startOffsets && message.startOffsets.length))
 message.startOffsets = [];
+$packed(reader);
 $numbers(reader.int64s(message.startOffsets), message.startOffsets);
 continue;
 }
@@ -16814,13 +17047,14 @@ if (wireType !== 0)
 break;
 if (!(message.startOffsets && message.startOffsets.length))
 message.startOffsets = [];
-message.startOffsets.push($number(reader.int64()));
+$entry(), message.startOffsets.push($number(reader.int64()));
 continue;
 }
 case 3: {
 if (wireType === 2) {
 if (!(message.endOffsets && message.endOffsets.length))
 message.endOffsets = [];
+$packed(reader);
 $numbers(reader.int64s(message.endOffsets), message.endOffsets);
 continue;
 }
@@ -16828,7 +17062,7 @@ if (wireType !== 0)
 break;
 if (!(message.endOffsets && message.endOffsets.length))
 message.endOffsets = [];
-message.endOffsets.push($number(reader.int64()));
+$entry(), message.endOffsets.push($number(reader.int64()));
 continue;
 }
 }
@@ -16880,6 +17114,7 @@ reader.len = end;
 }
 message = _target || { max: 0, periodMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16949,6 +17184,7 @@ reader.len = end;
 }
 message = _target || { keyPattern: "", headers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -16967,7 +17203,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -17021,6 +17257,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, firstOpenOffset: 0, endOffset: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17097,6 +17334,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", count: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17170,6 +17408,7 @@ reader.len = end;
 }
 message = _target || { jobs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17182,7 +17421,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -17234,6 +17473,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17298,6 +17538,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17375,6 +17616,7 @@ reader.len = end;
 }
 message = _target || { group: null, member: null, target: null, current: null, offset: null, checkpointBegin: null, checkpointEnd: null, queueEnd: null, queuePage: null, delayedJob: null, jobDispatch: null, groupSettings: null, stagedOffsets: null, queueControls: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17527,6 +17769,7 @@ reader.len = end;
 }
 message = _target || { groupId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17589,6 +17832,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", memberId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17659,6 +17903,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", topicId: $noBytes, partition: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17737,6 +17982,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", topicId: $noBytes, partition: 0, page: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17817,6 +18063,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", topicId: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17884,6 +18131,7 @@ reader.len = end;
 }
 message = _target || { settings: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -17924,7 +18172,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.settings, key);
-message.settings[key] = value;
+$entry(), message.settings[key] = value;
 continue;
 }
 }
@@ -17974,6 +18222,7 @@ reader.len = end;
 }
 message = _target || { endOffset: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18038,6 +18287,7 @@ reader.len = end;
 }
 message = _target || { places: [], attempts: [], notBeforeMs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18049,6 +18299,7 @@ case 1: {
 if (wireType === 2) {
 if (!(message.places && message.places.length))
 message.places = [];
+$packed(reader);
 reader.uint32s(message.places);
 continue;
 }
@@ -18056,13 +18307,14 @@ if (wireType !== 0)
 break;
 if (!(message.places && message.places.length))
 message.places = [];
-message.places.push(reader.uint32());
+$entry(), message.places.push(reader.uint32());
 continue;
 }
 case 2: {
 if (wireType === 2) {
 if (!(message.attempts && message.attempts.length))
 message.attempts = [];
+$packed(reader);
 reader.uint32s(message.attempts);
 continue;
 }
@@ -18070,13 +18322,14 @@ if (wireType !== 0)
 break;
 if (!(message.attempts && message.attempts.length))
 message.attempts = [];
-message.attempts.push(reader.uint32());
+$entry(), message.attempts.push(reader.uint32());
 continue;
 }
 case 3: {
 if (wireType === 2) {
 if (!(message.notBeforeMs && message.notBeforeMs.length))
 message.notBeforeMs = [];
+$packed(reader);
 $numbers(reader.int64s(message.notBeforeMs), message.notBeforeMs);
 continue;
 }
@@ -18084,7 +18337,7 @@ if (wireType !== 0)
 break;
 if (!(message.notBeforeMs && message.notBeforeMs.length))
 message.notBeforeMs = [];
-message.notBeforeMs.push($number(reader.int64()));
+$entry(), message.notBeforeMs.push($number(reader.int64()));
 continue;
 }
 }
@@ -18140,6 +18393,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", jobId: "", dueMs: 0, sequence: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18237,6 +18491,7 @@ reader.len = end;
 }
 message = _target || { everyMs: 0, key: null, value: null, headers: [], cron: "", timeZone: "", keepsId: false, isPut: false, priority: 0, owner: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18267,7 +18522,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.DelayedJobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.DelayedJobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 6: {
@@ -18355,6 +18610,7 @@ reader.len = end;
 }
 message = _target || { key: "", value: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18433,6 +18689,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partition: 0, producerId: 0, sequence: 0, jobIds: [], jobs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18469,7 +18726,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobIds && message.jobIds.length))
 message.jobIds = [];
-message.jobIds.push(reader.stringVerify());
+$entry(), message.jobIds.push(reader.stringVerify());
 continue;
 }
 case 6: {
@@ -18477,7 +18734,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.CarriedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.CarriedJob.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -18531,6 +18788,7 @@ reader.len = end;
 }
 message = _target || { dueMs: 0, sequence: 0, value: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18603,6 +18861,7 @@ reader.len = end;
 }
 message = _target || { checkpointId: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18673,6 +18932,7 @@ reader.len = end;
 }
 message = _target || { epoch: 0, targetEpoch: 0, assignor: "", topicsVersion: 0, emptySinceMs: 0, classic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18772,6 +19032,7 @@ reader.len = end;
 }
 message = _target || { protocolType: "", protocol: "", generation: 0, leaderId: "", members: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18808,7 +19069,7 @@ if (wireType !== 2)
 break;
 if (!(message.members && message.members.length))
 message.members = [];
-message.members.push($root.stratalog.v1.ClassicMember.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.members.push($root.stratalog.v1.ClassicMember.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -18873,6 +19134,7 @@ reader.len = end;
 }
 message = _target || { memberId: "", instanceId: "", clientId: "", address: "", sessionTimeoutMs: 0, rebalanceTimeoutMs: 0, protocols: [], assignment: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -18921,7 +19183,7 @@ if (wireType !== 2)
 break;
 if (!(message.protocols && message.protocols.length))
 message.protocols = [];
-message.protocols.push($root.stratalog.v1.ClassicProtocol.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.protocols.push($root.stratalog.v1.ClassicProtocol.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 8: {
@@ -18979,6 +19241,7 @@ reader.len = end;
 }
 message = _target || { name: "", metadata: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19064,6 +19327,7 @@ reader.len = end;
 }
 message = _target || { instanceId: "", clientId: "", address: "", rack: "", topics: [], topicPattern: "", rebalanceTimeoutMs: 0, sessionTimeoutMs: 0, assignor: "", classic: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19100,7 +19364,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 6: {
@@ -19183,6 +19447,7 @@ reader.len = end;
 }
 message = _target || { protocols: [], version: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19195,7 +19460,7 @@ if (wireType !== 2)
 break;
 if (!(message.protocols && message.protocols.length))
 message.protocols = [];
-message.protocols.push(reader.stringVerify());
+$entry(), message.protocols.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -19253,6 +19518,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19270,6 +19536,7 @@ case 2: {
 if (wireType === 2) {
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
+$packed(reader);
 reader.int32s(message.partitions);
 continue;
 }
@@ -19277,7 +19544,7 @@ if (wireType !== 0)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push(reader.int32());
+$entry(), message.partitions.push(reader.int32());
 continue;
 }
 }
@@ -19328,6 +19595,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19340,7 +19608,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -19400,6 +19668,7 @@ reader.len = end;
 }
 message = _target || { memberEpoch: 0, previousEpoch: 0, assigned: [], revoking: [], away: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19424,7 +19693,7 @@ if (wireType !== 2)
 break;
 if (!(message.assigned && message.assigned.length))
 message.assigned = [];
-message.assigned.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.assigned.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -19432,7 +19701,7 @@ if (wireType !== 2)
 break;
 if (!(message.revoking && message.revoking.length))
 message.revoking = [];
-message.revoking.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.revoking.push($root.stratalog.v1.PartitionSet.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -19500,6 +19769,7 @@ reader.len = end;
 }
 message = _target || { offset: 0, leaderEpoch: 0, metadata: "", committedAtMs: 0, interruption: null, isClamped: false, partitionCount: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19600,6 +19870,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", producerId: 0, producerEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19678,6 +19949,7 @@ reader.len = end;
 }
 message = _target || { offsets: [], memberId: "", jobs: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19690,7 +19962,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.StagedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.StagedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -19704,7 +19976,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.StagedJobs.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.StagedJobs.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -19760,6 +20032,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partition: 0, value: null, mayRewind: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19844,6 +20117,7 @@ reader.len = end;
 }
 message = _target || { topicId: $noBytes, partition: 0, offsets: [], stagedAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19867,6 +20141,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
+$packed(reader);
 $numbers(reader.int64s(message.offsets), message.offsets);
 continue;
 }
@@ -19874,7 +20149,7 @@ if (wireType !== 0)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($number(reader.int64()));
+$entry(), message.offsets.push($number(reader.int64()));
 continue;
 }
 case 4: {
@@ -19928,6 +20203,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -19979,6 +20255,7 @@ reader.len = end;
 }
 message = _target || { groupId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20043,6 +20320,7 @@ reader.len = end;
 }
 message = _target || { coordinator: null, partition: 0, history: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20130,6 +20408,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", memberId: "", memberEpoch: 0, instanceId: "", subscription: null, owned: null, stalls: [], maxWaitMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20178,7 +20457,7 @@ if (wireType !== 2)
 break;
 if (!(message.stalls && message.stalls.length))
 message.stalls = [];
-message.stalls.push($root.stratalog.v1.MemberStall.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.stalls.push($root.stratalog.v1.MemberStall.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 8: {
@@ -20247,6 +20526,7 @@ reader.len = end;
 }
 message = _target || { topics: [], topicPattern: "", rack: "", clientId: "", rebalanceTimeoutMs: 0, sessionTimeoutMs: 0, assignor: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20259,7 +20539,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -20353,6 +20633,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partition: 0, offset: 0, forMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20441,6 +20722,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20464,6 +20746,7 @@ case 3: {
 if (wireType === 2) {
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
+$packed(reader);
 reader.int32s(message.partitions);
 continue;
 }
@@ -20471,7 +20754,7 @@ if (wireType !== 0)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push(reader.int32());
+$entry(), message.partitions.push(reader.int32());
 continue;
 }
 }
@@ -20527,6 +20810,7 @@ reader.len = end;
 }
 message = _target || { error: null, memberEpoch: 0, heartbeatIntervalMs: 0, assignment: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20606,6 +20890,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20618,7 +20903,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -20677,6 +20962,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", memberId: "", memberEpoch: 0, offsets: [], transaction: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20707,7 +20993,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -20779,6 +21065,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, offset: 0, leaderEpoch: 0, metadata: "", error: null, topicId: $noBytes, committedAtMs: 0, interruption: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20891,6 +21178,7 @@ reader.len = end;
 }
 message = _target || { count: 0, endOffset: 0, underWay: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20964,6 +21252,7 @@ reader.len = end;
 }
 message = _target || { offsets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -20976,7 +21265,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21027,6 +21316,7 @@ reader.len = end;
 }
 message = _target || { commits: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21039,7 +21329,7 @@ if (wireType !== 2)
 break;
 if (!(message.commits && message.commits.length))
 message.commits = [];
-message.commits.push($root.stratalog.v1.CommitOffsetsRequest.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.commits.push($root.stratalog.v1.CommitOffsetsRequest.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21090,6 +21380,7 @@ reader.len = end;
 }
 message = _target || { results: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21102,7 +21393,7 @@ if (wireType !== 2)
 break;
 if (!(message.results && message.results.length))
 message.results = [];
-message.results.push($root.stratalog.v1.GroupCommitResult.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.results.push($root.stratalog.v1.GroupCommitResult.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21155,6 +21446,7 @@ reader.len = end;
 }
 message = _target || { error: null, offsets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21173,7 +21465,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21230,6 +21522,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", partitions: [], memberId: "", memberEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21248,7 +21541,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -21311,6 +21604,7 @@ reader.len = end;
 }
 message = _target || { offsets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21323,7 +21617,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21376,6 +21670,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21394,7 +21689,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21445,6 +21740,7 @@ reader.len = end;
 }
 message = _target || { offsets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21457,7 +21753,7 @@ if (wireType !== 2)
 break;
 if (!(message.offsets && message.offsets.length))
 message.offsets = [];
-message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.offsets.push($root.stratalog.v1.CommittedOffset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21507,6 +21803,7 @@ reader.len = end;
 }
 message = _target || { groupId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21565,6 +21862,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21618,6 +21916,7 @@ reader.len = end;
 }
 message = _target || { states: [], withProgress: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21629,6 +21928,7 @@ case 1: {
 if (wireType === 2) {
 if (!(message.states && message.states.length))
 message.states = [];
+$packed(reader);
 reader.int32s(message.states);
 continue;
 }
@@ -21636,7 +21936,7 @@ if (wireType !== 0)
 break;
 if (!(message.states && message.states.length))
 message.states = [];
-message.states.push(reader.int32());
+$entry(), message.states.push(reader.int32());
 continue;
 }
 case 2: {
@@ -21696,6 +21996,7 @@ reader.len = end;
 }
 message = _target || { groups: [], errors: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21708,7 +22009,7 @@ if (wireType !== 2)
 break;
 if (!(message.groups && message.groups.length))
 message.groups = [];
-message.groups.push($root.stratalog.v1.GroupListing.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.groups.push($root.stratalog.v1.GroupListing.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -21716,7 +22017,7 @@ if (wireType !== 2)
 break;
 if (!(message.errors && message.errors.length))
 message.errors = [];
-message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -21778,6 +22079,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", state: 0, memberCount: 0, coordinatorId: 0, protocolType: "", classicState: "", progress: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21884,6 +22186,7 @@ reader.len = end;
 }
 message = _target || { lagRecords: 0, lagMs: 0, topics: [], stalls: [], emptySinceMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -21908,7 +22211,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push($root.stratalog.v1.GroupTopicLag.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.topics.push($root.stratalog.v1.GroupTopicLag.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -21916,7 +22219,7 @@ if (wireType !== 2)
 break;
 if (!(message.stalls && message.stalls.length))
 message.stalls = [];
-message.stalls.push($root.stratalog.v1.GroupStall.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.stalls.push($root.stratalog.v1.GroupStall.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -21976,6 +22279,7 @@ reader.len = end;
 }
 message = _target || { topic: "", lagRecords: 0, lagMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22056,6 +22360,7 @@ reader.len = end;
 }
 message = _target || { memberId: "", topic: "", partition: 0, offset: 0, sinceAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22149,6 +22454,7 @@ reader.len = end;
 }
 message = _target || { groupId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22235,6 +22541,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", state: 0, groupEpoch: 0, assignor: "", coordinator: null, members: [], partitions: [], reasons: [], protocolType: "", isClassic: false, workerCount: 0, settings: {} };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22277,7 +22584,7 @@ if (wireType !== 2)
 break;
 if (!(message.members && message.members.length))
 message.members = [];
-message.members.push($root.stratalog.v1.GroupMember.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.members.push($root.stratalog.v1.GroupMember.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 7: {
@@ -22285,7 +22592,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.GroupPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.GroupPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 8: {
@@ -22293,7 +22600,7 @@ if (wireType !== 2)
 break;
 if (!(message.reasons && message.reasons.length))
 message.reasons = [];
-message.reasons.push(reader.stringVerify());
+$entry(), message.reasons.push(reader.stringVerify());
 continue;
 }
 case 9: {
@@ -22347,7 +22654,7 @@ throw $RangeError("index out of range");
 reader.len = end;
 if (key === "__proto__")
 $util.makeProp(message.settings, key);
-message.settings[key] = value;
+$entry(), message.settings[key] = value;
 continue;
 }
 }
@@ -22421,6 +22728,7 @@ reader.len = end;
 }
 message = _target || { memberId: "", instanceId: "", clientId: "", address: "", rack: "", memberEpoch: 0, targetEpoch: 0, subscription: null, assigned: null, target: null, revoking: null, silentMs: 0, isClassic: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22575,6 +22883,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partition: 0, ownerMemberId: "", committedOffset: 0, leaderEpoch: 0, metadata: "", committedAtMs: 0, logStartOffset: 0, visibleEnd: 0, lagRecords: 0, lagMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22718,6 +23027,7 @@ reader.len = end;
 }
 message = _target || { groupId: "", partitions: [], earliest: null, latest: null, offset: null, timestampMs: null, group: null, shift: null, dryRun: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22736,7 +23046,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TopicPartitions.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -22835,6 +23145,7 @@ reader.len = end;
 }
 message = _target || { resets: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -22847,7 +23158,7 @@ if (wireType !== 2)
 break;
 if (!(message.resets && message.resets.length))
 message.resets = [];
-message.resets.push($root.stratalog.v1.OffsetReset.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.resets.push($root.stratalog.v1.OffsetReset.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -22907,6 +23218,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partition: 0, fromOffset: 0, toOffset: 0, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23008,6 +23320,7 @@ reader.len = end;
 }
 message = _target || { starts: [], credits: [], stops: [], wantsDataConnection: false, recordBytesMax: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23020,7 +23333,7 @@ if (wireType !== 2)
 break;
 if (!(message.starts && message.starts.length))
 message.starts = [];
-message.starts.push($root.stratalog.v1.FetchStart.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.starts.push($root.stratalog.v1.FetchStart.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -23028,7 +23341,7 @@ if (wireType !== 2)
 break;
 if (!(message.credits && message.credits.length))
 message.credits = [];
-message.credits.push($root.stratalog.v1.FetchCredit.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.credits.push($root.stratalog.v1.FetchCredit.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -23036,7 +23349,7 @@ if (wireType !== 2)
 break;
 if (!(message.stops && message.stops.length))
 message.stops = [];
-message.stops.push($root.stratalog.v1.FetchStop.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.stops.push($root.stratalog.v1.FetchStop.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -23126,6 +23439,7 @@ reader.len = end;
 }
 message = _target || { handle: 0, topic: "", partition: 0, offset: 0, creditBytes: 0, topicId: $noBytes, lastEpoch: 0, endOffset: 0, readClass: 0, anyReplica: false, checksCrc: false, isolation: 0, rack: "", redirectEpoch: null, lastBatch: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23278,6 +23592,7 @@ reader.len = end;
 }
 message = _target || { baseOffset: 0, endOffset: 0, leaderEpoch: 0, headerHash: 0, crc: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23378,6 +23693,7 @@ reader.len = end;
 }
 message = _target || { handle: 0, bytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23444,6 +23760,7 @@ reader.len = end;
 }
 message = _target || { handle: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23509,6 +23826,7 @@ reader.len = end;
 }
 message = _target || { data: [], dataTicket: $noBytes, dataMoves: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23521,7 +23839,7 @@ if (wireType !== 2)
 break;
 if (!(message.data && message.data.length))
 message.data = [];
-message.data.push($root.stratalog.v1.FetchData.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.data.push($root.stratalog.v1.FetchData.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -23603,6 +23921,7 @@ reader.len = end;
 }
 message = _target || { handle: 0, error: null, recordBatches: $noBytes, nextOffset: 0, highWatermark: 0, visibleEnd: 0, logStartOffset: 0, leaderEpoch: 0, endReached: false, recordBytes: 0, readReplica: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23724,6 +24043,7 @@ reader.len = end;
 }
 message = _target || { queries: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23736,7 +24056,7 @@ if (wireType !== 2)
 break;
 if (!(message.queries && message.queries.length))
 message.queries = [];
-message.queries.push($root.stratalog.v1.OffsetQuery.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.queries.push($root.stratalog.v1.OffsetQuery.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -23792,6 +24112,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, anchor: null, timestampMs: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23881,6 +24202,7 @@ reader.len = end;
 }
 message = _target || { answers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -23893,7 +24215,7 @@ if (wireType !== 2)
 break;
 if (!(message.answers && message.answers.length))
 message.answers = [];
-message.answers.push($root.stratalog.v1.OffsetAnswer.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.answers.push($root.stratalog.v1.OffsetAnswer.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -23961,6 +24283,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, error: null, offset: 0, timestampMs: 0, leaderEpoch: 0, logStartOffset: 0, visibleEnd: 0, highWatermark: 0, lastStableOffset: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24076,6 +24399,7 @@ reader.len = end;
 }
 message = _target || { queries: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24088,7 +24412,7 @@ if (wireType !== 2)
 break;
 if (!(message.queries && message.queries.length))
 message.queries = [];
-message.queries.push($root.stratalog.v1.SplitQuery.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.queries.push($root.stratalog.v1.SplitQuery.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -24148,6 +24472,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, topicId: $noBytes, startOffset: 0, endOffset: 0, targetBytes: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24239,6 +24564,7 @@ reader.len = end;
 }
 message = _target || { answers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24251,7 +24577,7 @@ if (wireType !== 2)
 break;
 if (!(message.answers && message.answers.length))
 message.answers = [];
-message.answers.push($root.stratalog.v1.SplitAnswer.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.answers.push($root.stratalog.v1.SplitAnswer.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -24318,6 +24644,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, error: null, splits: [], logStartOffset: 0, visibleEnd: 0, highWatermark: 0, leaderEpoch: 0, topicId: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24348,7 +24675,7 @@ if (wireType !== 2)
 break;
 if (!(message.splits && message.splits.length))
 message.splits = [];
-message.splits.push($root.stratalog.v1.Split.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.splits.push($root.stratalog.v1.Split.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -24434,6 +24761,7 @@ reader.len = end;
 }
 message = _target || { startOffset: 0, endOffset: 0, bytes: 0, leaderEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24523,6 +24851,7 @@ reader.len = end;
 }
 message = _target || { partitions: [], maxWaitMs: 0, maxRecords: 0, maxBytes: 0, readClass: 0, isolation: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24535,7 +24864,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.RecordQuery.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.RecordQuery.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -24625,6 +24954,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, topicId: $noBytes, offset: null, anchor: null, timestampMs: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24719,6 +25049,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24731,7 +25062,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PartitionRecords.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PartitionRecords.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -24798,6 +25129,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, error: null, nextOffset: 0, visibleEnd: 0, highWatermark: 0, logStartOffset: 0, leaderEpoch: 0, records: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24858,7 +25190,7 @@ if (wireType !== 2)
 break;
 if (!(message.records && message.records.length))
 message.records = [];
-message.records.push($root.stratalog.v1.FetchedRecord.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.records.push($root.stratalog.v1.FetchedRecord.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -24917,6 +25249,7 @@ reader.len = end;
 }
 message = _target || { offset: 0, timestampMs: 0, key: null, value: null, headers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -24953,7 +25286,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.Header.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.Header.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -25014,6 +25347,7 @@ reader.len = end;
 }
 message = _target || { acks: 0, timeoutMs: 0, batches: [], recordEncoder: 0, wantsDataConnection: false, dataMoves: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25038,7 +25372,7 @@ if (wireType !== 2)
 break;
 if (!(message.batches && message.batches.length))
 message.batches = [];
-message.batches.push($root.stratalog.v1.ProduceBatch.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.batches.push($root.stratalog.v1.ProduceBatch.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -25120,6 +25454,7 @@ reader.len = end;
 }
 message = _target || { correlationId: 0, topic: "", partition: 0, recordBatch: $noBytes, topicId: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25211,6 +25546,7 @@ reader.len = end;
 }
 message = _target || { acks: [], throttleMs: 0, dataTicket: $noBytes, dataReady: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25223,7 +25559,7 @@ if (wireType !== 2)
 break;
 if (!(message.acks && message.acks.length))
 message.acks = [];
-message.acks.push($root.stratalog.v1.ProduceAck.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.acks.push($root.stratalog.v1.ProduceAck.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -25307,6 +25643,7 @@ reader.len = end;
 }
 message = _target || { correlationId: 0, error: null, baseOffset: 0, leaderEpoch: 0, logAppendTimeMs: 0, logStartOffset: 0, durability: 0, duplicate: false, partitionCount: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25424,6 +25761,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: null, records: [], acks: 0, timeoutMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25448,7 +25786,7 @@ if (wireType !== 2)
 break;
 if (!(message.records && message.records.length))
 message.records = [];
-message.records.push($root.stratalog.v1.Record.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.records.push($root.stratalog.v1.Record.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -25517,6 +25855,7 @@ reader.len = end;
 }
 message = _target || { key: null, value: null, headers: [], timestampMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25541,7 +25880,7 @@ if (wireType !== 2)
 break;
 if (!(message.headers && message.headers.length))
 message.headers = [];
-message.headers.push($root.stratalog.v1.Header.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.headers.push($root.stratalog.v1.Header.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -25599,6 +25938,7 @@ reader.len = end;
 }
 message = _target || { key: "", value: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25666,6 +26006,7 @@ reader.len = end;
 }
 message = _target || { acks: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25678,7 +26019,7 @@ if (wireType !== 2)
 break;
 if (!(message.acks && message.acks.length))
 message.acks = [];
-message.acks.push($root.stratalog.v1.RecordAck.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.acks.push($root.stratalog.v1.RecordAck.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -25736,6 +26077,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, offset: 0, timestampMs: 0, durability: 0, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25822,6 +26164,7 @@ reader.len = end;
 }
 message = _target || { producerId: 0, producerEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25890,6 +26233,7 @@ reader.len = end;
 }
 message = _target || { producerId: 0, producerEpoch: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -25966,6 +26310,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partition: 0, startOffset: 0, endOffset: 0, recordBatches: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26056,6 +26401,7 @@ reader.len = end;
 }
 message = _target || { endOffset: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26119,6 +26465,7 @@ reader.len = end;
 }
 message = _target || { topics: [], release: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26131,7 +26478,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 2: {
@@ -26185,6 +26532,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26238,6 +26586,7 @@ reader.len = end;
 }
 message = _target || { topic: "", key: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26310,6 +26659,7 @@ reader.len = end;
 }
 message = _target || { topic: "", key: $noBytes, fromVersion: 0, maxRecords: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26399,6 +26749,7 @@ reader.len = end;
 }
 message = _target || { topic: "", key: $noBytes, records: [], ifVersion: null, ifPresent: null, producer: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26423,7 +26774,7 @@ if (wireType !== 2)
 break;
 if (!(message.records && message.records.length))
 message.records = [];
-message.records.push($root.stratalog.v1.Record.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.records.push($root.stratalog.v1.Record.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -26499,6 +26850,7 @@ reader.len = end;
 }
 message = _target || { producerId: 0, producerEpoch: 0, baseSequence: 0, isRetry: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26592,6 +26944,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, records: [], version: null, nextVersion: null, baseOffset: 0, durability: 0, duplicate: false, completeFrom: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26610,7 +26963,7 @@ if (wireType !== 2)
 break;
 if (!(message.records && message.records.length))
 message.records = [];
-message.records.push($root.stratalog.v1.FetchedRecord.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.records.push($root.stratalog.v1.FetchedRecord.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -26697,6 +27050,7 @@ reader.len = end;
 }
 message = _target || { operations: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26709,7 +27063,7 @@ if (wireType !== 2)
 break;
 if (!(message.operations && message.operations.length))
 message.operations = [];
-message.operations.push($root.stratalog.v1.KeyOperation.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.operations.push($root.stratalog.v1.KeyOperation.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -26771,6 +27125,7 @@ reader.len = end;
 }
 message = _target || { id: 0, leaderEpoch: null, get: null, history: null, append: null, topicId: $noBytes, partition: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26871,6 +27226,7 @@ reader.len = end;
 }
 message = _target || { results: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -26883,7 +27239,7 @@ if (wireType !== 2)
 break;
 if (!(message.results && message.results.length))
 message.results = [];
-message.results.push($root.stratalog.v1.KeyResult.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.results.push($root.stratalog.v1.KeyResult.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -26937,6 +27293,7 @@ reader.len = end;
 }
 message = _target || { id: 0, response: null, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27009,6 +27366,7 @@ reader.len = end;
 }
 message = _target || { topic: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27070,6 +27428,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27082,7 +27441,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.KeyIndexPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.KeyIndexPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -27142,6 +27501,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, state: "", startOffset: 0, indexedOffset: 0, endOffset: 0, detail: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27246,6 +27606,7 @@ reader.len = end;
 }
 message = _target || { hello: null, refusal: null, raft: null, request: null, response: null, news: null, ping: null, pong: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27392,6 +27753,7 @@ reader.len = end;
 }
 message = _target || { protocolVersion: 0, channel: 0, clusterId: "", brokerId: 0, directoryId: "", runs: [], version: "", registeredAt: 0, protocolVersionMax: 0, featureLevelMax: 0, host: "", port: 0, listeners: [], foundingId: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27434,7 +27796,7 @@ if (wireType !== 2)
 break;
 if (!(message.runs && message.runs.length))
 message.runs = [];
-message.runs.push(reader.stringVerify());
+$entry(), message.runs.push(reader.stringVerify());
 continue;
 }
 case 7: {
@@ -27478,7 +27840,7 @@ if (wireType !== 2)
 break;
 if (!(message.listeners && message.listeners.length))
 message.listeners = [];
-message.listeners.push($root.stratalog.v1.PeerClientListener.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.listeners.push($root.stratalog.v1.PeerClientListener.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 14: {
@@ -27538,6 +27900,7 @@ reader.len = end;
 }
 message = _target || { name: "", host: "", port: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27612,6 +27975,7 @@ reader.len = end;
 }
 message = _target || { reason: "", code: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27676,6 +28040,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27725,6 +28090,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27778,6 +28144,7 @@ reader.len = end;
 }
 message = _target || { id: 0, kind: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27846,6 +28213,7 @@ reader.len = end;
 }
 message = _target || { id: 0, error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27914,6 +28282,7 @@ reader.len = end;
 }
 message = _target || { request: null, waitId: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27981,6 +28350,7 @@ reader.len = end;
 }
 message = _target || { partitions: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -27993,7 +28363,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.PeerPartitionRecords.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.PeerPartitionRecords.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -28045,6 +28415,7 @@ reader.len = end;
 }
 message = _target || { head: null, records: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28111,6 +28482,7 @@ reader.len = end;
 }
 message = _target || { kind: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28172,6 +28544,7 @@ reader.len = end;
 }
 message = _target || { messages: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28184,7 +28557,7 @@ if (wireType !== 2)
 break;
 if (!(message.messages && message.messages.length))
 message.messages = [];
-message.messages.push($root.stratalog.v1.RaftMessage.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.messages.push($root.stratalog.v1.RaftMessage.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -28302,6 +28675,7 @@ reader.len = end;
 }
 message = _target || { type: 0, topicId: $noBytes, partition: 0, from: 0, to: 0, term: 0, prev: 0, positionTerm: 0, commit: 0, commitTerm: 0, end: 0, flag: false, readRound: 0, payloadBytes: 0, hasPayload: false, snapshot: null, proposalLength: 0, proposalBytes: 0, change: null, target: 0, contextText: null, contextNumber: null, recoveryRound: 0, provisional: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28516,6 +28890,7 @@ reader.len = end;
 }
 message = _target || { position: 0, term: 0, confPosition: 0, voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28545,6 +28920,7 @@ case 4: {
 if (wireType === 2) {
 if (!(message.voters && message.voters.length))
 message.voters = [];
+$packed(reader);
 reader.uint32s(message.voters);
 continue;
 }
@@ -28552,13 +28928,14 @@ if (wireType !== 0)
 break;
 if (!(message.voters && message.voters.length))
 message.voters = [];
-message.voters.push(reader.uint32());
+$entry(), message.voters.push(reader.uint32());
 continue;
 }
 case 5: {
 if (wireType === 2) {
 if (!(message.votersOutgoing && message.votersOutgoing.length))
 message.votersOutgoing = [];
+$packed(reader);
 reader.uint32s(message.votersOutgoing);
 continue;
 }
@@ -28566,13 +28943,14 @@ if (wireType !== 0)
 break;
 if (!(message.votersOutgoing && message.votersOutgoing.length))
 message.votersOutgoing = [];
-message.votersOutgoing.push(reader.uint32());
+$entry(), message.votersOutgoing.push(reader.uint32());
 continue;
 }
 case 6: {
 if (wireType === 2) {
 if (!(message.learners && message.learners.length))
 message.learners = [];
+$packed(reader);
 reader.uint32s(message.learners);
 continue;
 }
@@ -28580,13 +28958,14 @@ if (wireType !== 0)
 break;
 if (!(message.learners && message.learners.length))
 message.learners = [];
-message.learners.push(reader.uint32());
+$entry(), message.learners.push(reader.uint32());
 continue;
 }
 case 7: {
 if (wireType === 2) {
 if (!(message.learnersNext && message.learnersNext.length))
 message.learnersNext = [];
+$packed(reader);
 reader.uint32s(message.learnersNext);
 continue;
 }
@@ -28594,7 +28973,7 @@ if (wireType !== 0)
 break;
 if (!(message.learnersNext && message.learnersNext.length))
 message.learnersNext = [];
-message.learnersNext.push(reader.uint32());
+$entry(), message.learnersNext.push(reader.uint32());
 continue;
 }
 case 8: {
@@ -28656,6 +29035,7 @@ reader.len = end;
 }
 message = _target || { deadLettersDenied: false, bytesMax: 0, takeId: "", lostResults: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28685,6 +29065,7 @@ case 1003: {
 if (wireType === 2) {
 if (!(message.lostResults && message.lostResults.length))
 message.lostResults = [];
+$packed(reader);
 reader.uint32s(message.lostResults);
 continue;
 }
@@ -28692,7 +29073,7 @@ if (wireType !== 0)
 break;
 if (!(message.lostResults && message.lostResults.length))
 message.lostResults = [];
-message.lostResults.push(reader.uint32());
+$entry(), message.lostResults.push(reader.uint32());
 continue;
 }
 }
@@ -28742,6 +29123,7 @@ reader.len = end;
 }
 message = _target || { owner: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28804,6 +29186,7 @@ reader.len = end;
 }
 message = _target || { isRelative: [], readsPending: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28815,6 +29198,7 @@ case 1001: {
 if (wireType === 2) {
 if (!(message.isRelative && message.isRelative.length))
 message.isRelative = [];
+$packed(reader);
 reader.bools(message.isRelative);
 continue;
 }
@@ -28822,7 +29206,7 @@ if (wireType !== 0)
 break;
 if (!(message.isRelative && message.isRelative.length))
 message.isRelative = [];
-message.isRelative.push(reader.bool());
+$entry(), message.isRelative.push(reader.bool());
 continue;
 }
 case 1002: {
@@ -28876,6 +29260,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28931,6 +29316,7 @@ reader.len = end;
 }
 message = _target || { queues: [], errors: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -28943,7 +29329,7 @@ if (wireType !== 2)
 break;
 if (!(message.queues && message.queues.length))
 message.queues = [];
-message.queues.push($root.stratalog.v1.QueueSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.queues.push($root.stratalog.v1.QueueSummary.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -28951,7 +29337,7 @@ if (wireType !== 2)
 break;
 if (!(message.errors && message.errors.length))
 message.errors = [];
-message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -29016,6 +29402,7 @@ reader.len = end;
 }
 message = _target || { queue: "", partitionCount: 0, byKey: false, priorities: false, scheduled: 0, dead: 0, groups: [], fair: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29064,7 +29451,7 @@ if (wireType !== 2)
 break;
 if (!(message.groups && message.groups.length))
 message.groups = [];
-message.groups.push($root.stratalog.v1.QueueGroupSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.groups.push($root.stratalog.v1.QueueGroupSummary.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 8: {
@@ -29132,6 +29519,7 @@ reader.len = end;
 }
 message = _target || { group: "", ready: 0, taken: 0, delayed: 0, oldestAtMs: 0, waitingWorkers: 0, paused: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29236,6 +29624,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", paused: null, rateLimit: null, bindings: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29321,6 +29710,7 @@ reader.len = end;
 }
 message = _target || { bindings: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29333,7 +29723,7 @@ if (wireType !== 2)
 break;
 if (!(message.bindings && message.bindings.length))
 message.bindings = [];
-message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -29383,6 +29773,7 @@ reader.len = end;
 }
 message = _target || { controls: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29459,6 +29850,7 @@ reader.len = end;
 }
 message = _target || { job: null, state: 0, retryAtMs: 0, progress: "", lastError: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29551,6 +29943,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", state: 0, count: 0, pageToken: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29638,6 +30031,7 @@ reader.len = end;
 }
 message = _target || { jobs: [], nextPageToken: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29650,7 +30044,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.JobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.JobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -29710,6 +30104,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", id: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29784,6 +30179,7 @@ reader.len = end;
 }
 message = _target || { job: null, delayed: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29854,6 +30250,7 @@ reader.len = end;
 }
 message = _target || { queue: "", group: "", id: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29926,6 +30323,7 @@ reader.len = end;
 }
 message = _target || { removed: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -29988,6 +30386,7 @@ reader.len = end;
 }
 message = _target || { job: null, owner: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30060,6 +30459,7 @@ reader.len = end;
 }
 message = _target || { queue: "", schedules: false, count: 0, pageToken: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30141,6 +30541,7 @@ reader.len = end;
 }
 message = _target || { jobs: [], nextPageToken: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30153,7 +30554,7 @@ if (wireType !== 2)
 break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
-message.jobs.push($root.stratalog.v1.DelayedJobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.jobs.push($root.stratalog.v1.DelayedJobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -30214,6 +30615,7 @@ reader.len = end;
 }
 message = _target || { queue: "", ids: [], count: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30232,7 +30634,7 @@ if (wireType !== 2)
 break;
 if (!(message.ids && message.ids.length))
 message.ids = [];
-message.ids.push(reader.stringVerify());
+$entry(), message.ids.push(reader.stringVerify());
 continue;
 }
 case 3: {
@@ -30288,6 +30690,7 @@ reader.len = end;
 }
 message = _target || { redrivenCount: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30352,6 +30755,7 @@ reader.len = end;
 }
 message = _target || { method: "", path: "", body: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30424,6 +30828,7 @@ reader.len = end;
 }
 message = _target || { body: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30486,6 +30891,7 @@ reader.len = end;
 }
 message = _target || { feedId: "", position: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30559,6 +30965,7 @@ reader.len = end;
 }
 message = _target || { feedId: "", position: 0, entries: [], isComplete: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30583,7 +30990,7 @@ if (wireType !== 2)
 break;
 if (!(message.entries && message.entries.length))
 message.entries = [];
-message.entries.push(reader.stringVerify());
+$entry(), message.entries.push(reader.stringVerify());
 continue;
 }
 case 4: {
@@ -30640,6 +31047,7 @@ reader.len = end;
 }
 message = _target || { entries: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30652,7 +31060,7 @@ if (wireType !== 2)
 break;
 if (!(message.entries && message.entries.length))
 message.entries = [];
-message.entries.push(reader.stringVerify());
+$entry(), message.entries.push(reader.stringVerify());
 continue;
 }
 }
@@ -30700,6 +31108,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30763,6 +31172,7 @@ reader.len = end;
 }
 message = _target || { writerName: "", topics: [], errors: [], isLeaving: false, supportsSettings: false, supportsCatalog: false };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30781,7 +31191,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 case 3: {
@@ -30789,7 +31199,7 @@ if (wireType !== 2)
 break;
 if (!(message.errors && message.errors.length))
 message.errors = [];
-message.errors.push($root.stratalog.v1.TableWriterError.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.errors.push($root.stratalog.v1.TableWriterError.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -30863,6 +31273,7 @@ reader.len = end;
 }
 message = _target || { topic: "", code: "", message: "", hint: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30950,6 +31361,7 @@ reader.len = end;
 }
 message = _target || { tables: [], rejected: [], brokerId: 0, brokers: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -30962,7 +31374,7 @@ if (wireType !== 2)
 break;
 if (!(message.tables && message.tables.length))
 message.tables = [];
-message.tables.push($root.stratalog.v1.TableAssignment.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.tables.push($root.stratalog.v1.TableAssignment.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -30970,7 +31382,7 @@ if (wireType !== 2)
 break;
 if (!(message.rejected && message.rejected.length))
 message.rejected = [];
-message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 3: {
@@ -30984,7 +31396,7 @@ if (wireType !== 2)
 break;
 if (!(message.brokers && message.brokers.length))
 message.brokers = [];
-message.brokers.push($root.stratalog.v1.BrokerEndpoint.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.brokers.push($root.stratalog.v1.BrokerEndpoint.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -31052,6 +31464,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, partitionCount: 0, location: "", commitIntervalMs: 0, snapshotRetentionMs: 0, fields: "", writerName: "", settings: null, catalog: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31172,6 +31585,7 @@ reader.len = end;
 }
 message = _target || { mode: "", envelope: "", partitionBy: "", retentionMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31252,6 +31666,7 @@ reader.len = end;
 }
 message = _target || { topic: "", error: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31319,6 +31734,7 @@ reader.len = end;
 }
 message = _target || { topics: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31331,7 +31747,7 @@ if (wireType !== 2)
 break;
 if (!(message.topics && message.topics.length))
 message.topics = [];
-message.topics.push(reader.stringVerify());
+$entry(), message.topics.push(reader.stringVerify());
 continue;
 }
 }
@@ -31385,6 +31801,7 @@ reader.len = end;
 }
 message = _target || { tables: [], rejected: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31397,7 +31814,7 @@ if (wireType !== 2)
 break;
 if (!(message.tables && message.tables.length))
 message.tables = [];
-message.tables.push($root.stratalog.v1.TableInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.tables.push($root.stratalog.v1.TableInfo.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -31405,7 +31822,7 @@ if (wireType !== 2)
 break;
 if (!(message.rejected && message.rejected.length))
 message.rejected = [];
-message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -31490,6 +31907,7 @@ reader.len = end;
 }
 message = _target || { topic: "", topicId: $noBytes, location: "", fields: "", commitIntervalMs: 0, state: "", error: null, writerName: "", writerCount: 0, contents: null, partitions: [], lagRecords: 0, stalenessMs: 0, retentionRisk: 0, retentionLeftMs: 0, isRetentionAtRisk: false, settings: null, catalog: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31562,7 +31980,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TablePartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TablePartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 12: {
@@ -31682,6 +32100,7 @@ reader.len = end;
 }
 message = _target || { version: 0, updatedAtMs: 0, completeAtMs: 0, rowCount: 0, fileCount: 0, sizeBytes: 0, snapshotCount: 0, columns: [], rejectedCount: 0, misfitCount: 0, missedCount: 0, gaps: [], divergence: null, catalogLag: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31736,7 +32155,7 @@ if (wireType !== 2)
 break;
 if (!(message.columns && message.columns.length))
 message.columns = [];
-message.columns.push($root.stratalog.v1.TableColumn.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.columns.push($root.stratalog.v1.TableColumn.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 9: {
@@ -31762,7 +32181,7 @@ if (wireType !== 2)
 break;
 if (!(message.gaps && message.gaps.length))
 message.gaps = [];
-message.gaps.push($root.stratalog.v1.TableGap.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.gaps.push($root.stratalog.v1.TableGap.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 13: {
@@ -31826,6 +32245,7 @@ reader.len = end;
 }
 message = _target || { reason: "", foundAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31894,6 +32314,7 @@ reader.len = end;
 }
 message = _target || { name: "", type: "" };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -31968,6 +32389,7 @@ reader.len = end;
 }
 message = _target || { cause: "", partition: 0, startOffset: 0, endOffset: 0, foundAtMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32060,6 +32482,7 @@ reader.len = end;
 }
 message = _target || { partition: 0, nextOffset: 0, logStartOffset: 0, endOffset: 0, lagRecords: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32146,6 +32569,7 @@ reader.len = end;
 }
 message = _target || { count: 0, timeoutMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32215,6 +32639,7 @@ reader.len = end;
 }
 message = _target || { transactions: [], coordinatorId: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32227,7 +32652,7 @@ if (wireType !== 2)
 break;
 if (!(message.transactions && message.transactions.length))
 message.transactions = [];
-message.transactions.push($root.stratalog.v1.TransactionId.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.transactions.push($root.stratalog.v1.TransactionId.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -32284,6 +32709,7 @@ reader.len = end;
 }
 message = _target || { endings: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32296,7 +32722,7 @@ if (wireType !== 2)
 break;
 if (!(message.endings && message.endings.length))
 message.endings = [];
-message.endings.push($root.stratalog.v1.TransactionEnding.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.endings.push($root.stratalog.v1.TransactionEnding.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -32356,6 +32782,7 @@ reader.len = end;
 }
 message = _target || { transaction: null, commit: false, partitions: [], groupIds: [], ageMs: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32380,7 +32807,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TransactionPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TransactionPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 4: {
@@ -32388,7 +32815,7 @@ if (wireType !== 2)
 break;
 if (!(message.groupIds && message.groupIds.length))
 message.groupIds = [];
-message.groupIds.push(reader.stringVerify());
+$entry(), message.groupIds.push(reader.stringVerify());
 continue;
 }
 case 5: {
@@ -32448,6 +32875,7 @@ reader.len = end;
 }
 message = _target || { topic: "", partition: 0, topicId: $noBytes };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32523,6 +32951,7 @@ reader.len = end;
 }
 message = _target || { ended: [], coordinatorId: 0 };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32535,7 +32964,7 @@ if (wireType !== 2)
 break;
 if (!(message.ended && message.ended.length))
 message.ended = [];
-message.ended.push($root.stratalog.v1.EndedTransaction.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.ended.push($root.stratalog.v1.EndedTransaction.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -32593,6 +33022,7 @@ reader.len = end;
 }
 message = _target || { error: null, next: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32657,6 +33087,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32712,6 +33143,7 @@ reader.len = end;
 }
 message = _target || { transactions: [], errors: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32724,7 +33156,7 @@ if (wireType !== 2)
 break;
 if (!(message.transactions && message.transactions.length))
 message.transactions = [];
-message.transactions.push($root.stratalog.v1.TransactionListing.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.transactions.push($root.stratalog.v1.TransactionListing.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 2: {
@@ -32732,7 +33164,7 @@ if (wireType !== 2)
 break;
 if (!(message.errors && message.errors.length))
 message.errors = [];
-message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -32792,6 +33224,7 @@ reader.len = end;
 }
 message = _target || { transaction: null, state: 0, ageMs: 0, partitions: [], groupIds: [] };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32822,7 +33255,7 @@ if (wireType !== 2)
 break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
-message.partitions.push($root.stratalog.v1.TransactionPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+$entry(), message.partitions.push($root.stratalog.v1.TransactionPartition.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 case 5: {
@@ -32830,7 +33263,7 @@ if (wireType !== 2)
 break;
 if (!(message.groupIds && message.groupIds.length))
 message.groupIds = [];
-message.groupIds.push(reader.stringVerify());
+$entry(), message.groupIds.push(reader.stringVerify());
 continue;
 }
 }
@@ -32888,6 +33321,7 @@ reader.len = end;
 }
 message = _target || { transaction: null };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32946,6 +33380,7 @@ reader.len = end;
 }
 message = _target || {  };
 while (reader.pos < end) {
+$field();
 let tag = reader.tag();
 if (tag === _end) {
 _end = $undefined;
@@ -32971,4 +33406,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 38a57ac0ff1b55851c022eb8fd536db57f7e4ed2c84d58a8abed7521fcf98652
+// Seal: 8f95ee6411fdd03ca87c879470405445c27088094124ceacdbb1703d60ae47f7

@@ -1,7 +1,7 @@
 /** Messages, methods, errors and ids that Stratalog's processes share. Record batches: `@stratalog/proto/records`. */
 import './node-version.ts'
 
-export { google, grpc, stratalog } from '../generated/messages.js'
+export { decodeLimits, google, grpc, stratalog } from '../generated/messages.js'
 export {
   ACL_OPERATIONS,
   ACL_PERMISSIONS,

@@ -43,6 +43,8 @@ export class RequestMemory {
   readonly #waiting = new Set<ArrivingRequest>()
   readonly #stopChecking: () => void
   #usedBytes = 0
+  /** The part of the used bytes that belongs to complete requests. */
+  #completeBytes = 0
 
   constructor(limitBytes: Live<number>, clock: Pick<Clock, 'monotonicMs' | 'every'>) {
     this.#limitBytes = limitBytes
@@ -78,11 +80,25 @@ export class RequestMemory {
     if (bytes < before) this.#wake()
   }
 
+  /** Counts a complete request that waits to be handled, until the result is disposed of. */
+  holdComplete(bytes: number): Disposable {
+    this.#usedBytes += bytes
+    this.#completeBytes += bytes
+    return {
+      [Symbol.dispose]: () => {
+        this.#usedBytes -= bytes
+        this.#completeBytes -= bytes
+        this.#wake()
+      },
+    }
+  }
+
   /** Whether the connection must not be read until {@link ArrivingRequest.resume}. */
   mustWait(request: ArrivingRequest): boolean {
     if (!this.isOverLimit || !this.#held.has(request)) return false
     const [first] = this.#held.keys()
-    if (first === request) return false
+    // Complete requests release their memory without further input.
+    if (first === request && this.#completeBytes < current(this.#limitBytes)) return false
     this.#waiting.add(request)
     return true
   }

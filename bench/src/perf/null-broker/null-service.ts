@@ -18,7 +18,7 @@ const LIMITS = {
   produceInFlightBytes: 64 * MIB,
   fetchOutstandingBytes: 64 * MIB,
 }
-const PRODUCE_DECODE_LIMITS = { bytesMax: LIMITS.messageBytesMax, fieldCountMax: 100_000, depth: 1 } as const
+const PRODUCE_DECODE_LIMITS = { bytesMax: LIMITS.messageBytesMax, entriesMax: 100_000 } as const
 const HOST = '127.0.0.1'
 const BROKER_ID = 1
 const CLUSTER_ID = 'null'

@@ -110,7 +110,7 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
 }
 
 /** A request has one stamp per partition. */
-const ATTACH_LIMITS: RequestLimits = { bytesMax: 1024 * 1024, fieldCountMax: 20_000, depth: 2 }
+const ATTACH_LIMITS: RequestLimits = { bytesMax: 1024 * 1024, entriesMax: 20_000 }
 
 function bindForks(server: GrpcServer, forks: ForkApi): void {
   server.unary(AdminService.forkTopic, async (request, context) => {

@@ -12,8 +12,8 @@ import { whileAuthorized } from '../../service/request-context.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** Limits for importing group state. They allow for 200,000 unfinished queue jobs in a partition. */
-const GROUP_STATE_LIMITS: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
+/** Limits for importing group state. They allow for 200,000 unfinished queue jobs in a partition, in three lists. */
+const GROUP_STATE_LIMITS: RequestLimits = { bytesMax: 8 * 1024 * 1024, entriesMax: 700_000 }
 
 /** @param messageBytesMax the broker's maximum message size, which also limits requests that import delayed jobs. */
 export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
@@ -35,7 +35,7 @@ export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMa
   server.unary(
     BackupService.importDelayedJobs,
     (request, context) => backup.importDelayedJobs(context, queueImportOf(request)),
-    { bytesMax: messageBytesMax, fieldCountMax: 200_000, depth: 2 },
+    { bytesMax: messageBytesMax, entriesMax: 200_000 },
   )
   server.unary(BackupService.exportSettings, async (_, context) => {
     const scopes = Array.from(await whileAuthorized(context, backup.exportSettings(context)), ([scope, settings]) => {

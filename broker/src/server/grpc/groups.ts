@@ -20,7 +20,7 @@ import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
 /** Large enough for the offsets and names of large groups. */
-const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
+const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, entriesMax: 200_000 }
 
 export function bindGroups(server: GrpcServer, services: ClientServices): void {
   const { groups, cluster } = services

@@ -151,7 +151,7 @@ export class GrpcProtocol implements ProtocolServer {
         const streamCall = new ProduceCall(call, dataConnections, bytesMax, server.memory.requests)
         this.#drainedStreams.add(call, new ProduceStreamHandler(streamCall, produce))
       },
-      { bytesMax, fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },
+      { bytesMax, entriesMax: BATCHES_PER_MESSAGE_MAX },
     )
     const options = {
       creditBytesMax: settings['limits.fetch.credit.bytes.max'],

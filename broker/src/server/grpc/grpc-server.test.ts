@@ -4,9 +4,10 @@ import { connect as connectHttp2, constants } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { Client, credentials, type Metadata, type ServiceError } from '@grpc/grpc-js'
+import { Client, compressionAlgorithms, credentials, type Metadata, type ServiceError } from '@grpc/grpc-js'
 import {
   decodeStatusDetails,
+  type GatheredMessage,
   HealthService,
   InvariantError,
   ProduceService,
@@ -15,10 +16,13 @@ import {
   StratalogError,
 } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
+import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import { onCapacityReached } from '../../runtime/capacities.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
 import { disabledAuthentication } from '../../testing/authentication.ts'
+import { HandlerMemory } from '../handler-memory.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { GrpcServer } from './grpc-server.ts'
 import { CONNECTION_WINDOW_BYTES } from './http2-options.ts'
@@ -41,6 +45,7 @@ function create({ messageBytesMax = 64 << 20, onInvariantBroken = () => {}, ...l
   const callLimits = { streamsPerConnectionMax: STREAM_COUNT_MAX, messageBytesMax }
   const shared = {
     port: clientPort,
+    handlerMemory: new HandlerMemory(1 << 20),
     logins: disabledAuthentication(),
     clock: SYSTEM_CLOCK,
     logger,
@@ -293,4 +298,61 @@ test('an unresponsive client is disconnected, and one that sends anything is not
   await once(mute, 'close')
   await until(() => clientPort.size === 1, 'one connection left')
   assert.ok(!talker.destroyed)
+})
+
+for (const encoding of ['identity', 'gzip', 'deflate'] as const) {
+  const options = { 'grpc.default_compression_algorithm': compressionAlgorithms[encoding] }
+
+  test(`large calls are handled one after another, within their method's limit (${encoding})`, async (t) => {
+    const { server, client } = await start(t)
+    const [begun, waiting] = [[] as number[], [] as string[]]
+    t.after(onCapacityReached((name) => waiting.push(name)))
+    const gate = Promise.withResolvers<void>()
+    server.unary(ProduceService.produceRecords, async ({ records }) => {
+      begun.push(records[0]!.value!.length)
+      if (begun.length === 1) await gate.promise
+      return {}
+    })
+    const shared = client(options)
+    const write = (bytes: number) =>
+      call(shared, ProduceService.produceRecords, { records: [{ value: Buffer.alloc(bytes) }] })
+    const large = [write(1 << 20), write(1 << 20), write(1 << 20)]
+    await until(() => waiting.length === 2, 'two waiting calls')
+    await write(10)
+    assert.deepEqual(begun, [1 << 20, 10])
+    gate.resolve()
+    await Promise.all(large)
+    await assert.rejects(write(5 << 20), (error) => /4194304/.test(detailsOf(error).message))
+    assert.equal(server.memory.requests.usedBytes, 0)
+  })
+}
+
+test('compressed messages of a stream keep their order, and large ones wait for the produce budget', async (t) => {
+  const { server, client } = await start(t)
+  const sizes = [2 << 20, 10, 2 << 20, 20, 2 << 20]
+  const received: number[] = []
+  let budget: ByteBudget | undefined
+  server.bidirectional(ProduceService.produceStream, (stream) => {
+    budget = stream.context.connection.produceBudget
+    stream.onMessage(({ batches }) => {
+      const { length } = batches[0]!.recordBatch
+      if (length > 100) assert.equal(budget!.isExhausted, false)
+      received.push(length)
+      budget!.acquire(length)
+    })
+    stream.onHalfClose(() => stream.end())
+  })
+  const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
+  const serialize = (request: Parameters<typeof requestSerialize>[0]): Buffer =>
+    (requestSerialize(request) as unknown as GatheredMessage).toBuffer()
+  const compressing = client({ 'grpc.default_compression_algorithm': compressionAlgorithms.gzip })
+  const duplex = compressing.makeBidiStreamRequest(path, serialize, responseDeserialize).resume()
+  for (const bytes of sizes) duplex.write({ batches: [{ recordBatch: Buffer.alloc(bytes) }] })
+  const ended = once(duplex.end(), 'status')
+  for (const count of [2, 4]) {
+    await until(() => received.length === count, `${count} messages`)
+    budget!.release(budget!.usedBytes)
+  }
+  assert.equal((await ended)[0].code, 0)
+  assert.deepEqual(received, sizes)
 })

@@ -12,34 +12,35 @@ import {
   type ServerWritableStream,
   type sendUnaryData,
 } from '@grpc/grpc-js'
-import {
-  type InvariantError,
-  invariant,
-  isStratalogError,
-  messageOf,
-  type RpcMethod,
-  StratalogError,
-} from '@stratalog/proto'
+import { type InvariantError, invariant, type RpcMethod } from '@stratalog/proto'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { type CallMeter, CallMeters } from '../../runtime/call-meter.ts'
 import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import type { ClientConnection, RequestContext, UnauthenticatedConnection } from '../../service/request-context.ts'
+import {
+  assertAuthorized,
+  type ClientConnection,
+  type RequestContext,
+  type UnauthenticatedConnection,
+} from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
+import { HandlerMemory } from '../handler-memory.ts'
 import type { ClientPort } from '../port/client-port.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallAuthenticator } from './call-authenticator.ts'
 import { CallContext } from './call-context.ts'
 import { errorForClient, statusOf } from './call-status.ts'
+import { deferDecompression } from './compressed-message.ts'
 import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-call.ts'
 import { allowCancellations, configureConnections, enlargeStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
 import { preAuthInterceptor } from './pre-auth-interceptor.ts'
-import { checkRequestLimits, DEFAULT_REQUEST_LIMITS, type RequestLimits } from './request-limits.ts'
+import { type AdmittedRequest, type DecoderMemory, type EncodedRequest, RequestDecoder } from './request-decoder.ts'
+import { DEFAULT_REQUEST_LIMITS, type RequestLimits, type RequestType } from './request-limits.ts'
 import { StreamMemory } from './stream-memory.ts'
 
 export interface GrpcServerOptions {
@@ -54,6 +55,8 @@ export interface GrpcServerOptions {
     /** Limit on the large messages that are arriving. Default: none. */
     readonly arrivingBytesMax?: Live<number>
   }
+  /** Shared by all protocols. Default: a private one. */
+  readonly handlerMemory?: HandlerMemory
   /** Meters shared by all protocols. Default: a private set. */
   readonly calls?: CallMeters
   readonly logger: Logger
@@ -68,15 +71,6 @@ const PING_INTERVAL_MS = 30_000
 /** The maximum timer delay. It disables grpc-js's ping timeout, because ClientPort detects dead clients itself. */
 const NEVER_MS = 2 ** 31 - 1
 
-/** Placeholder for a request that could not be decoded. It never reaches a handler. */
-class MalformedRequest {
-  readonly error: StratalogError
-
-  constructor(error: StratalogError) {
-    this.error = error
-  }
-}
-
 export class GrpcServer {
   /** The grpc-js server, exposed for services that register themselves (reflection). */
   readonly server: Server
@@ -87,21 +81,25 @@ export class GrpcServer {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #callMeters: CallMeters
   readonly #messageBytesMax: number
+  readonly #decoderMemory: DecoderMemory
   /** The registered methods by path, through which in-process clients call the handlers. */
   readonly #methods = new Map<string, LocalMethod>()
   readonly #localChannels = new Set<LocalChannel>()
 
-  constructor({ port, logins: authentication, clock, limits, logger, onInvariantBroken, calls }: GrpcServerOptions) {
+  constructor(options: GrpcServerOptions) {
+    const { port, logins: authentication, clock, limits, logger, onInvariantBroken, calls } = options
     this.#port = port
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
     this.memory = new StreamMemory(limits.arrivingBytesMax ?? Number.POSITIVE_INFINITY, clock)
+    this.#decoderMemory = { handlers: options.handlerMemory ?? new HandlerMemory(), arriving: this.memory.requests }
     this.#callMeters = calls ?? new CallMeters()
     this.#authenticator = new CallAuthenticator(authentication, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
-    const interceptors = [preAuthInterceptor(port, this.#authenticator, this.toClientError)]
+    const interceptors = [deferDecompression((path) => this.#methods.has(path))]
+    if (!authentication.isOff) interceptors.push(preAuthInterceptor(port, this.#authenticator, this.toClientError))
     this.server = new Server({
-      ...(authentication.isOff ? {} : { interceptors }),
+      interceptors,
       'grpc.max_receive_message_length': limits.messageBytesMax,
       'grpc.max_send_message_length': -1,
       'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
@@ -155,23 +153,30 @@ export class GrpcServer {
     limits: RequestLimits = DEFAULT_REQUEST_LIMITS,
   ): void {
     const meter = this.#meterOf(method.path)
-    const handle = async (call: ServerUnaryCall<unknown, ResponseIn>, callback: sendUnaryData<ResponseIn>) => {
+    const decoder = this.#decoderOf(method, limits)
+    const handle = async (call: ServerUnaryCall<EncodedRequest, ResponseIn>, callback: sendUnaryData<ResponseIn>) => {
       const startMs = this.#clock.monotonicMs()
       const context = this.#contextOf(call)
+      let admitted: AdmittedRequest<RequestOut> | null = null
       try {
         const authenticating = this.#authenticator.authenticateAndWatch(method.path, context, call.metadata)
         if (authenticating !== null) await authenticating
-        const response = await handler(requireWellFormed<RequestOut>(call.request), context)
+        const admission = decoder.admit(call.request, context)
+        admitted = admission instanceof Promise ? await admission : admission
+        // Access may have been revoked while the request waited.
+        if (admission instanceof Promise) assertAuthorized(context)
+        const response = await handler(admitted.request, context)
         callback(null, (response ?? {}) as ResponseIn)
       } catch (error) {
         const clientError = this.toClientError(error, method.path)
         meter.recordError(clientError.code)
         callback(statusOf(errorForClient(context.connection, clientError)))
       }
+      admitted?.release()
       context.authorization?.release()
       meter.ended((this.#clock.monotonicMs() - startMs) / 1000)
     }
-    this.#register(method, handle, limits, 'unary')
+    this.#register(method, handle, 'unary')
   }
 
   /** Binds a server-streaming method. */
@@ -182,15 +187,25 @@ export class GrpcServer {
     const { path } = method
     const meter = this.#meterOf(path)
     meter.openStreamCount = 0
-    const handle = (call: ServerWritableStream<unknown, ResponseIn>) => {
+    const decoder = this.#decoderOf(method, DEFAULT_REQUEST_LIMITS)
+    const handle = (call: ServerWritableStream<EncodedRequest, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(stream, path, work)
       const stream = new GrpcOutboundStream<ResponseIn>(call, this.#connectionOf(call), guard, meter)
       this.#meterStream(stream, meter)
       this.#authenticator.beginStream(path, stream, call, () => {
-        guard(() => handler(requireWellFormed<RequestOut>(call.request), stream))
+        const begin = ({ request, release }: AdmittedRequest<RequestOut>): void => {
+          // The stream lasts as long as its client wants, so the memory is held only while it starts.
+          if (!call.cancelled) guard(() => handler(request, stream))
+          release()
+        }
+        guard(() => {
+          const admission = decoder.admit(call.request, stream.context)
+          if (!(admission instanceof Promise)) begin(admission)
+          else admission.then(begin, (error: unknown) => stream.fail(this.toClientError(error, path)))
+        })
       })
     }
-    this.#register(method, handle, DEFAULT_REQUEST_LIMITS, 'serverStream')
+    this.#register(method, handle, 'serverStream')
   }
 
   /**
@@ -204,15 +219,15 @@ export class GrpcServer {
   ): void {
     const meter = this.#meterOf(method.path)
     meter.openStreamCount = 0
-    const messages = { decode: nonThrowingDeserializer(method, limits), check: requireWellFormed<RequestOut> }
-    const handle = (duplex: ServerDuplexStream<RequestOut, ResponseIn>) => {
+    const decoder = this.#decoderOf(method, limits)
+    const handle = (duplex: ServerDuplexStream<EncodedRequest, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(call, method.path, work)
       const connection = this.#connectionOf(duplex)
-      const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, messages)
+      const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, decoder)
       this.#meterStream(call, meter)
       this.#authenticator.beginStream(method.path, call, duplex, () => guard(() => handler(call)))
     }
-    this.#register(method, handle, limits, 'bidi')
+    this.#register(method, handle, 'bidi')
   }
 
   /**
@@ -232,13 +247,18 @@ export class GrpcServer {
   #register<RequestOut, ResponseIn>(
     method: RpcMethod<never, RequestOut, ResponseIn, unknown>,
     handle: (call: never, callback: never) => void,
-    limits: RequestLimits,
     kind: LocalMethod['kind'],
   ): void {
     const { path, responseSerialize } = method
-    const requestDeserialize = nonThrowingDeserializer(method, limits)
+    // The handlers decode. grpc-js would decode ahead of them, and report an error as INTERNAL without a reason.
+    const requestDeserialize = (encoded: EncodedRequest): EncodedRequest => encoded
     this.server.register(path, handle as never, responseSerialize, requestDeserialize, kind)
     this.#methods.set(path, { kind, handle, requestDeserialize, responseSerialize })
+  }
+
+  #decoderOf<Request>(type: RequestType<Request>, limits: RequestLimits): RequestDecoder<Request> {
+    const bytesMax = Math.min(limits.bytesMax, this.#messageBytesMax)
+    return new RequestDecoder(type, { ...limits, bytesMax }, this.#decoderMemory)
   }
 
   /** @param path such as `/stratalog.v1.Admin/CreateTopic`. */
@@ -277,31 +297,6 @@ export class GrpcServer {
       stream.fail(this.toClientError(error, path))
     }
   }
-}
-
-/** Wraps a deserializer so that it does not throw, because grpc-js would respond with INTERNAL and no reason. */
-function nonThrowingDeserializer<Out>(
-  { path, requestDeserialize }: { readonly path: string; readonly requestDeserialize: (bytes: Buffer) => Out },
-  limits: RequestLimits,
-): (bytes: Buffer) => Out {
-  return (bytes) => {
-    try {
-      checkRequestLimits(path, bytes, limits)
-      return requestDeserialize(bytes)
-    } catch (cause) {
-      return new MalformedRequest(isStratalogError(cause) ? cause : invalidProtobufError(path, cause)) as Out
-    }
-  }
-}
-
-function invalidProtobufError(path: string, cause: unknown): StratalogError {
-  const reason = messageOf(cause)
-  return new StratalogError('INVALID_REQUEST', `the request of ${path} is not valid protobuf: ${reason}`, { cause })
-}
-
-function requireWellFormed<Out>(request: unknown): Out {
-  if (request instanceof MalformedRequest) throw request.error
-  return request as Out
 }
 
 /** grpc-js emits `cancelled` at the end of every call. */

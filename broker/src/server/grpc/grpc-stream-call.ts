@@ -11,6 +11,8 @@ import type { ClientConnection } from '../../service/request-context.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallContext } from './call-context.ts'
 import { errorForClient, statusOf } from './call-status.ts'
+import type { CompressedMessage } from './compressed-message.ts'
+import type { EncodedRequest, RequestDecoder } from './request-decoder.ts'
 
 /** Runs a listener, and fails the call if it throws. */
 export type Guard = (work: () => void) => void
@@ -96,55 +98,73 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   }
 }
 
-export interface IncomingMessages<In> {
-  /** Decodes a request message of this call's method. */
-  readonly decode: (bytes: Buffer) => unknown
-  /** Validates a decoded message and returns it. If it is invalid, throws the error that fails the call. */
-  readonly check: (message: unknown) => In
-}
-
 export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements EncodedStreamCall<In, Out> {
-  readonly #duplex: ServerDuplexStream<In, Out>
-  readonly #messages: IncomingMessages<In>
-  #deliver: (message: unknown) => void = () => {}
+  readonly #duplex: ServerDuplexStream<EncodedRequest, Out>
+  readonly #decoder: RequestDecoder<In>
+  #listener: (message: In) => void = () => {}
+  #isPaused = false
+  /** Resolves when the message that is being decompressed was delivered; null if there is none. */
+  #decompression: Promise<void> | null = null
 
   constructor(
-    call: ServerDuplexStream<In, Out>,
+    call: ServerDuplexStream<EncodedRequest, Out>,
     connection: ClientConnection,
     guard: Guard,
     meter: CallMeter,
-    messages: IncomingMessages<In>,
+    decoder: RequestDecoder<In>,
   ) {
     super(call as ServerDuplexStream<unknown, Out>, connection, guard, meter)
     this.#duplex = call
-    this.#messages = messages
+    this.#decoder = decoder
     disableReadAhead(call)
   }
 
   onMessage(listener: (message: In) => void): void {
-    this.#deliver = (message) => {
-      if (!this.isEnding) this.guard(() => listener(this.#messages.check(message)))
-    }
-    this.#duplex.on('data', this.#deliver)
+    this.#listener = listener
+    this.#duplex.on('data', (encoded: EncodedRequest) => this.receive(encoded))
   }
 
   /** Decodes a message, and delivers it as if it had arrived on the gRPC stream. */
-  receive(bytes: Buffer): void {
-    this.#deliver(this.#messages.decode(bytes))
+  receive(encoded: EncodedRequest): void {
+    if (this.isEnding) return
+    this.guard(() => {
+      const bytes = this.#decoder.bytesIfReady(encoded)
+      if (bytes === null) this.#decompression = this.#receiveLarge(encoded as CompressedMessage)
+      else this.#listener(this.#decoder.decode(bytes))
+    })
   }
 
   onHalfClose(listener: () => void): void {
-    this.#duplex.once('end', () => {
+    const notify = (): void => {
       if (!this.isEnding) this.guard(listener)
+    }
+    this.#duplex.once('end', () => {
+      if (this.#decompression === null) notify()
+      else void this.#decompression.then(notify)
     })
   }
 
   pause(): void {
+    this.#isPaused = true
     this.#duplex.pause()
   }
 
   resume(): void {
-    this.#duplex.resume()
+    this.#isPaused = false
+    if (this.#decompression === null) this.#duplex.resume()
+  }
+
+  async #receiveLarge(message: CompressedMessage): Promise<void> {
+    this.#duplex.pause()
+    try {
+      await this.#decoder.deliverLarge(message, this.context, (bytes) => this.receive(bytes))
+    } catch (error) {
+      this.guard(() => {
+        throw error
+      })
+    }
+    this.#decompression = null
+    if (!this.#isPaused) this.#duplex.resume()
   }
 }
 

@@ -13,7 +13,8 @@ import type { GrpcServer } from './grpc-server.ts'
 
 type Results = stratalog.v1.KeyResults.$Properties
 
-const FIELDS_MAX = 1_000_000
+/** Operations, records and headers of a message. */
+const ENTRIES_MAX = 500_000
 /** Per message. A stream also pauses while this many are in flight. */
 const OPERATIONS_MAX = 1000
 const MESSAGE_BYTES = 64 * 1024
@@ -39,10 +40,10 @@ export function bindKeys(
       return responseMessage(response)
     })
   }
-  const limits = { bytesMax: requestBytesMax, fieldCountMax: FIELDS_MAX }
+  const limits = { bytesMax: requestBytesMax, entriesMax: ENTRIES_MAX }
   server.unary(KeysService.get, (get, context) => unary(context, { get }))
   server.unary(KeysService.history, (history, context) => unary(context, { history }))
-  server.unary(KeysService.append, (append, context) => unary(context, { append }), { ...limits, depth: 2 })
+  server.unary(KeysService.append, (append, context) => unary(context, { append }), limits)
   server.unary(KeysService.describeIndex, async ({ topic }, context) => ({
     partitions: await keys.describeIndex(context, topic),
   }))
@@ -52,7 +53,7 @@ export function bindKeys(
       assertServing()
       onStream(call, new KeyStreamHandler(call, keys, (error) => server.toClientError(error, KeysService.stream.path)))
     },
-    { ...limits, depth: 4 },
+    limits,
   )
 }
 

@@ -17,7 +17,7 @@ import { errorForClient, statusOf } from './call-status.ts'
 
 type Call = Parameters<ServerInterceptor>[1]
 
-const PUBLIC_REQUEST_BYTES_MAX = 4096
+export const PUBLIC_REQUEST_BYTES_MAX = 4096
 
 export function preAuthInterceptor(
   port: ClientPort,

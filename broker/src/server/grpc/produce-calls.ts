@@ -4,8 +4,8 @@ import type { ClientServices } from '../../service/client-services.ts'
 import { plainRecordsOf, resultsMessage } from '../../service/plain-records/record-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
-/** Maximum number of protobuf fields across all records of a request. */
-const RECORD_FIELDS_MAX = 1_000_000
+/** Records and headers of a request. */
+const ENTRIES_MAX = 500_000
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */
 export function bindProduceCalls(
@@ -14,7 +14,7 @@ export function bindProduceCalls(
   requestBytesMax: number,
   assertServing: () => void,
 ): void {
-  const limits = { bytesMax: requestBytesMax, fieldCountMax: RECORD_FIELDS_MAX, depth: 2 } as const
+  const limits = { bytesMax: requestBytesMax, entriesMax: ENTRIES_MAX }
   server.unary(
     ProduceService.produceRecords,
     async (request, context) => {
@@ -37,14 +37,10 @@ export function bindProduceCalls(
       const target = { topic, topicId, partition }
       return { endOffset: await restore.restoreBatches(context, target, { startOffset, endOffset, batches }) }
     },
-    { ...limits, depth: 1 },
+    limits,
   )
-  server.unary(
-    ProduceService.holdStandbys,
-    ({ topics, release }, context) => {
-      restore.holdStandbys(context, topics, !release)
-      return {}
-    },
-    { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 1 },
-  )
+  server.unary(ProduceService.holdStandbys, ({ topics, release }, context) => {
+    restore.holdStandbys(context, topics, !release)
+    return {}
+  })
 }

@@ -16,7 +16,7 @@ import type { RequestLimits } from './request-limits.ts'
  * Size limits of an AlterQueue request. They are well above the limits on bindings (a group's job filters), so that a
  * client that exceeds a binding limit gets the more specific error, which names the field.
  */
-const ALTER_QUEUE_LIMITS: RequestLimits = { bytesMax: 256 * 1024, fieldCountMax: 10_000, depth: 2 }
+const ALTER_QUEUE_LIMITS: RequestLimits = { bytesMax: 256 * 1024, entriesMax: 10_000 }
 
 export function bindQueueAdmin(server: GrpcServer, services: ClientServices): void {
   const { controls, list } = services.queueAdmin

@@ -11,7 +11,7 @@ import type { RequestLimits } from './request-limits.ts'
 import { estimateJobBytes, WorkStreamHandler } from './work-stream-handler.ts'
 
 /** Large enough for the results of thousands of jobs. */
-const JOB_BATCH_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }
+const JOB_BATCH_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, entriesMax: 100_000 }
 
 /**
  * Registers the handlers with the server.

@@ -17,7 +17,7 @@ import { CONTROLLER_REQUEST } from '../../controller/peer-requests.ts'
 import { decodeFrame, encodeFrame, FRAME_PREFIX_BYTES, type PeerFrame } from '../../peer/frame-codec.ts'
 import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
 import { FrameReader } from '../../peer/tcp/frame-reader.ts'
-import { checkRequestLimits, DEFAULT_REQUEST_LIMITS } from '../../server/grpc/request-limits.ts'
+import { DEFAULT_REQUEST_LIMITS, decodeRequest } from '../../server/grpc/request-limits.ts'
 import { dataBatch, leaderChangeBatch } from '../batches.ts'
 import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
 
@@ -127,8 +127,7 @@ const grpcRequests: FuzzTarget = {
   parse: (input) => {
     const method = METHODS[(input[0] ?? 0) % METHODS.length]!
     const bytes = input.subarray(1)
-    checkRequestLimits(method.path, bytes, DEFAULT_REQUEST_LIMITS)
-    return method.requestDeserialize(bytes)
+    return decodeRequest<unknown>(method, bytes, DEFAULT_REQUEST_LIMITS).request
   },
   // The server turns any decoder exception into INVALID_REQUEST, so this target looks only for hangs and memory leaks.
   isRefusal: (error) => error instanceof Error && !(error instanceof InvariantError),
