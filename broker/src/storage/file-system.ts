@@ -15,8 +15,8 @@ export interface OpenOptions {
   /** Its syncs neither wait for those of other files nor are combined with them. Default false. */
   readonly syncsSeparately?: boolean
   /**
-   * Bypasses the page cache where the file system allows it. Writes must then be whole blocks of 4 KiB from the memory
-   * of {@link FileHandle.allocate}. Default false.
+   * Bypasses the page cache for an existing file, where the file system allows it. Writes must then be whole blocks of
+   * 4 KiB from the memory of {@link FileHandle.allocate}, and still need {@link FileHandle.datasync}. Default false.
    */
   readonly isDirect?: boolean
 }

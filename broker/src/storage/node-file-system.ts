@@ -16,6 +16,7 @@ import {
   TEMPORARY_SUFFIX,
 } from './file-system.ts'
 import { InlineIo, LOOKUP_IO } from './inline-io.ts'
+import { isOnKnownFileSystem } from './known-file-systems.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
 import { WindowsRenames } from './windows-renames.ts'
 
@@ -300,7 +301,7 @@ declare const WebAssembly: { Memory: new (options: { initial: number }) => { buf
 /** The memory of WebAssembly begins at a page boundary, unlike that of a Buffer. */
 const WASM_PAGE_BYTES = 64 * 1024
 
-/** A file whose writes go to the device, and are durable when they resolve. */
+/** A file whose writes bypass the page cache. */
 class DirectFileHandle extends NodeFileHandle {
   protected override readonly writeBytesMax: number = Number.POSITIVE_INFINITY
 
@@ -308,18 +309,24 @@ class DirectFileHandle extends NodeFileHandle {
     return true
   }
 
-  override async datasync(): Promise<void> {}
-
   allocate(sizeBytes: number): Buffer {
     const { buffer } = new WebAssembly.Memory({ initial: Math.ceil(sizeBytes / WASM_PAGE_BYTES) })
     return Buffer.from(buffer, 0, sizeBytes)
   }
 }
 
+/** A direct file with `O_DSYNC`, whose writes are durable when they resolve. That saves a call per write. */
+class WriteThroughFileHandle extends DirectFileHandle {
+  override async datasync(): Promise<void> {}
+}
+
 /** Rejects if the file system does not support direct I/O, which some report only at the first transfer. */
 async function openDirect(path: string, options: OpenOptions): Promise<FileHandle> {
-  const descriptor = await openInPool(path, openFlags(options) | fs.constants.O_DIRECT | fs.constants.O_DSYNC)
-  const file = new DirectFileHandle(path, descriptor, null)
+  const flags = openFlags(options) | fs.constants.O_DIRECT
+  // A file system may accept `O_DSYNC` and not sync: FUSE leaves the flag of a direct write to its server.
+  const file = isOnKnownFileSystem(path)
+    ? new WriteThroughFileHandle(path, await openInPool(path, flags | fs.constants.O_DSYNC), null)
+    : new DirectFileHandle(path, await openInPool(path, flags), null)
   try {
     await file.read(file.allocate(4096), 0)
     return file

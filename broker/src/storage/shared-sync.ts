@@ -7,6 +7,7 @@
  */
 import * as fs from 'node:fs'
 import { release } from 'node:os'
+import { isOnKnownFileSystem } from './known-file-systems.ts'
 
 /**
  * Calls the C library's `syncfs` off the main thread.
@@ -22,16 +23,13 @@ export interface SharedSync {
 }
 
 const OLDEST_KERNEL = { major: 5, minor: 17 }
-/** The `statfs` magic numbers of ext4 and XFS. */
-export const SUPPORTED_FILE_SYSTEM_TYPES: ReadonlySet<number> = new Set([0xef53, 0x58465342])
 
 /**
  * Must be called before anything is written to the directory.
  * @returns null on an unsupported platform or file system.
  */
 export function openSharedSync(directory: string, syncFileSystem: SyncFileSystem): SharedSync | null {
-  if (process.platform !== 'linux' || !reportsAllSyncErrors(release())) return null
-  if (!SUPPORTED_FILE_SYSTEM_TYPES.has(fs.statfsSync(directory).type)) return null
+  if (!isOnKnownFileSystem(directory) || !reportsAllSyncErrors(release())) return null
   // Kept open for the life of the process, because a descriptor reports only errors that occur after it was opened.
   const descriptor = fs.openSync(directory, fs.constants.O_RDONLY)
   return {

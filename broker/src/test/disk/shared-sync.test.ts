@@ -1,17 +1,14 @@
 /** A broker whose `syncfs` always fails, as it does when another program's files cannot be written back. */
 import assert from 'node:assert/strict'
-import { statfsSync } from 'node:fs'
 import { release, tmpdir } from 'node:os'
 import { type TestContext, test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
-import { reportsAllSyncErrors, SUPPORTED_FILE_SYSTEM_TYPES } from '../../storage/shared-sync.ts'
+import { isOnKnownFileSystem } from '../../storage/known-file-systems.ts'
+import { reportsAllSyncErrors } from '../../storage/shared-sync.ts'
 import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const PARTITION_COUNT = 64
-const canShare =
-  process.platform === 'linux' &&
-  reportsAllSyncErrors(release()) &&
-  SUPPORTED_FILE_SYSTEM_TYPES.has(statfsSync(tmpdir()).type)
+const canShare = isOnKnownFileSystem(tmpdir()) && reportsAllSyncErrors(release())
 const skip = !canShare && 'syncfs is used only on ext4 and XFS, from Linux 5.17'
 
 /**
