@@ -64,6 +64,7 @@ import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } 
 import { toStartupError } from './startup/registration-error.ts'
 import { watchSetAside } from './startup/set-aside-notice.ts'
 import { loadTiering } from './startup/tiered-storage.ts'
+import { EXPOSED_WARNING } from './storage/data-directory.ts'
 import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
@@ -355,7 +356,8 @@ function logStart(
 ): void {
   warnIfThreadPoolIsSmall(logger)
   if (openPortWarning !== null) logger.warn(openPortWarning)
-  const { path: dataDir, properties } = directory
+  const { path: dataDir, properties, exposedEntries = [] } = directory
+  if (exposedEntries.length > 0) logger.warn({ dataDir, entries: exposedEntries }, EXPOSED_WARNING)
   const { directoryId } = properties
   logger.info({ version: VERSION, pid: process.pid, dataDir, directoryId, run: runs.at(-1) }, 'starting')
 }

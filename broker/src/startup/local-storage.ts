@@ -1,8 +1,10 @@
 /** Opens a broker's local storage: the data directory, and the file system through which the logs are accessed. */
 
 import { randomBytes } from 'node:crypto'
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
+import { permissionsBelow } from '@stratalog/proto/private-directory'
 import { STORE_CHECKPOINT_FILE } from '@stratalog/proto/segment-files'
 import type { BrokerConfig } from '../config/load-config.ts'
 import { JournalMarker } from '../log/journal/journal-marker.ts'
@@ -82,13 +84,16 @@ export function openFileSystem(
   { settings }: BrokerConfig,
   { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: StartupDependencies,
 ): FileSystem {
-  const dropCachedPages = settings['follower.cache.drop'] ? dropPages : undefined
+  const options = {
+    dropPages: settings['follower.cache.drop'] ? dropPages : undefined,
+    permissions: permissionsBelow(statSync(directory)),
+  }
   const mayUseSyncfs = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
   const sharedSync = mayUseSyncfs ? openSharedSync(directory, syncFileSystem) : null
-  if (sharedSync === null) return new NodeFileSystem(null, dropCachedPages)
+  if (sharedSync === null) return new NodeFileSystem(options)
   const { device, syncAll } = sharedSync
   const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })
-  return new NodeFileSystem({ device, queue }, dropCachedPages)
+  return new NodeFileSystem({ ...options, syncs: { device, queue } })
 }
 
 /** Samples the durations of the logs' syncs until the broker stops. */

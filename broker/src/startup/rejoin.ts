@@ -6,9 +6,10 @@
  * ```
  * No broker starts before the last step, and a repeated call continues after any step.
  */
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
+import { permissionsBelow } from '@stratalog/proto/private-directory'
 import {
   JOURNAL_FILE,
   JOURNAL_MARKER_FILE,
@@ -144,7 +145,7 @@ function peerAddressOf({ peerHost: host, peerPort: port }: BrokerImage): string 
 
 /** The target becomes a data directory that is fenced too. */
 async function moveData(path: string, target: string): Promise<void> {
-  await mkdir(target, { recursive: true })
+  await mkdir(target, { recursive: true, mode: permissionsBelow(await stat(path)) })
   for (const name of [FENCED_FILE, META_PROPERTIES_FILE])
     await writeSynced(join(target, name), await readFile(join(path, name), 'utf8'))
   for (const directory of [target, dirname(target), path]) await syncDirectory(directory)

@@ -9,6 +9,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 import { StartupError } from '../runtime/startup-error.ts'
+import { EXPOSED_WARNING } from '../storage/data-directory.ts'
 import type { Tiering } from '../tiering/tiering.ts'
 import type { TieringHost } from '../tiering/tiering-types.ts'
 
@@ -42,11 +43,12 @@ export async function loadTiering(
     const message = `${name} requires remote.storage.url. Tables and backups take this option from their own URLs.`
     throw new StartupError('CONFIG_INVALID', message)
   }
-  const [{ hashInThread, openThreadedStore, parseBucketUrl }, { Tiering }, { BucketRequests }] = await Promise.all([
-    import('@stratalog/bucket'),
-    import('../tiering/tiering.ts'),
-    import('../tiering/bucket-requests.ts'),
-  ])
+  const [{ hashInThread, openThreadedStore, parseBucketUrl, restrictBucket }, { Tiering }, { BucketRequests }] =
+    await Promise.all([
+      import('@stratalog/bucket'),
+      import('../tiering/tiering.ts'),
+      import('../tiering/bucket-requests.ts'),
+    ])
   const location = asStartupStep(() =>
     parseBucketUrl(settings['remote.storage.url'], {
       endpoint: settings['remote.storage.endpoint'],
@@ -62,6 +64,10 @@ export async function loadTiering(
   return (host) => {
     for (const name of ignored)
       host.logger.warn({ setting: name }, 'the setting has no effect, because remote.storage.url is a directory')
+    // In the background, because a mount that hangs must not stop the broker.
+    void restrictBucket(location).then((entries) => {
+      if (entries.length > 0) host.logger.warn({ bucket: settings['remote.storage.url'], entries }, EXPOSED_WARNING)
+    })
     const bucketRequests = new BucketRequests()
     const bucket = openThreadedStore(location, {
       retryTimeoutMs: RETRY_TIMEOUT_MS,

@@ -27,6 +27,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { messageOf, StratalogError } from '@stratalog/proto'
+import { restrictDirectory } from '@stratalog/proto/private-directory'
 import { isProcessDirectory } from '@stratalog/proto/segment-files'
 import { SerialQueue } from '../runtime/semaphore.ts'
 import { StartupError } from '../runtime/startup-error.ts'
@@ -63,6 +64,9 @@ const OPEN_DIRECTORIES = new Set<string>()
 /** Entries that are ignored when deciding whether a directory is empty. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
 
+export const EXPOSED_WARNING =
+  'other users of this host can access files whose permissions the broker cannot change: restrict their directory, or its mount'
+
 export interface MetaProperties {
   readonly version: number
   /** Null until the broker has created or joined a cluster. */
@@ -92,6 +96,8 @@ export class DataDirectory {
   readonly path: string
   /** Whether topics whose names differ only in case would share their directories. */
   ignoresCase = false
+  /** The entries that other users of the host can access, because their modes cannot be changed. */
+  exposedEntries: readonly string[] = []
   #properties: MetaProperties
   /** The store's lock file also locks the directory. */
   readonly store: PersistentStore
@@ -124,7 +130,7 @@ export class DataDirectory {
   }
 
   /**
-   * Checks the directory, initialises it if it is empty or missing, and locks it.
+   * Checks the directory, initialises it if it is empty or missing, locks it, and keeps other users out.
    * Errors: StartupError `DATA_DIRECTORY_FOREIGN`, `_MISMATCH`, `_UNUSABLE`, `_IN_USE`; `REGISTRATION_REFUSED` if it is
    * fenced.
    */
@@ -142,7 +148,8 @@ export class DataDirectory {
       if (!options.allowsFenced) await assertNotFenced(path)
       const store = await openStore(options)
       const directory = new DataDirectory(path, realPath, properties, store)
-      await restrictAccess([join(path, STORE_DIRECTORY), directory.metadataPath])
+      await restrictToOwner([join(path, STORE_DIRECTORY), directory.metadataPath])
+      directory.exposedEntries = await restrictDirectory(path)
       await writeFile(join(path, PID_FILE), `${process.pid}\n`)
       directory.ignoresCase = await ignoresCase(directory.topicsPath)
       return directory
@@ -259,8 +266,8 @@ async function assertNotFenced(path: string): Promise<void> {
   throw new StartupError('REGISTRATION_REFUSED', text, { details: { path }, hint })
 }
 
-/** Restricts access, because these directories hold the users' password verifiers. */
-async function restrictAccess(directories: readonly string[]): Promise<void> {
+/** These directories hold the users' password verifiers, which are not for a group that may read the records. */
+async function restrictToOwner(directories: readonly string[]): Promise<void> {
   for (const directory of directories) {
     await mkdir(directory, { recursive: true })
     // Some volumes belong to another user or do not support file modes.

@@ -25,7 +25,7 @@ fileSystemConformance('node', async () => {
 fileSystemConformance('node with shared syncs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
   const queue = sharingQueue(async () => true)
-  const fileSystem = new NodeFileSystem({ device: (await stat(directory)).dev, queue })
+  const fileSystem = new NodeFileSystem({ syncs: { device: (await stat(directory)).dev, queue } })
   return { fileSystem, directory, cleanUp: () => rm(directory, { recursive: true }) }
 })
 
@@ -37,7 +37,7 @@ test('after a failed shared sync, open files, reopened files and directories are
     if (++sharedCount === 1) throw new Error('EIO')
     return true
   }, clock)
-  const fileSystem = new NodeFileSystem({ device: (await stat(directory)).dev, queue })
+  const fileSystem = new NodeFileSystem({ syncs: { device: (await stat(directory)).dev, queue } })
   const create = (name: string) => fileSystem.open(join(directory, name), { create: true })
   const [first, idle, closed] = await Promise.all([create('first'), create('idle'), create('closed')])
   await closed.close()

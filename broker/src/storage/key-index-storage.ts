@@ -1,6 +1,6 @@
 /** Where a broker keeps its key indexes: in a store of their own, whose writes and compactions delay no Raft vote. */
 import { existsSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { FileHandle } from './file-system.ts'
 import type { PersistentStore } from './key-value-store.ts'
@@ -26,7 +26,11 @@ export interface KeyIndexStorage {
 export function diskKeyIndexStorage(path: string): KeyIndexStorage {
   return {
     exists: () => existsSync(path),
-    open: () => LevelStore.open(path, { readsInline: true }),
+    async open() {
+      // LevelDB would create it for everyone to read, and the data directory may be a volume that is open to all.
+      await mkdir(path, { recursive: true, mode: 0o700 })
+      return await LevelStore.open(path, { readsInline: true })
+    },
     async openScratch() {
       const name = join(path, 'scratch')
       const file = await new NodeFileSystem().open(name, { create: true })

@@ -21,6 +21,7 @@ export interface BrokerStorage
   /** Absent if the directory does not outlive the process. */
   readonly fence?: DataDirectory['fence']
   readonly ignoresCase?: boolean
+  readonly exposedEntries?: readonly string[]
   /** Absent if the directory is not on disk. */
   readonly allowJournal?: DataDirectory['allowJournal']
 }

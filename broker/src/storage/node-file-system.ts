@@ -50,17 +50,28 @@ export interface DeviceSyncs {
   readonly queue: SyncQueue
 }
 
+export interface NodeFileSystemOptions {
+  /** The queue that combines file syncs. By default, every file is synced separately and immediately. */
+  readonly syncs?: DeviceSyncs
+  readonly dropPages?: DropPages | undefined
+  /** The most permissions that a new file or directory gets. By default, only the umask limits them. */
+  readonly permissions?: number
+}
+
 export class NodeFileSystem implements FileSystem {
   readonly boot: string = bootId()
   readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
+  readonly #fileMode: number
+  readonly #directoryMode: number
   /** Directory syncs in progress, by path. */
   readonly #directorySyncs = new Map<string, CoalescedTask>()
 
-  /** @param syncs the queue that combines file syncs; if null, every file is synced separately and immediately. */
-  constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
-    this.#syncs = syncs
+  constructor({ syncs, dropPages, permissions = 0o777 }: NodeFileSystemOptions = {}) {
+    this.#syncs = syncs ?? null
     this.dropPages = dropPages
+    this.#fileMode = FILE_MODE & permissions
+    this.#directoryMode = permissions
   }
 
   get queuesSyncs(): boolean {
@@ -83,9 +94,10 @@ export class NodeFileSystem implements FileSystem {
   }
 
   makeDirectory(path: string): Promise<void> {
+    const options = { recursive: true, mode: this.#directoryMode }
     return inlineIo.run(
-      () => void fs.mkdirSync(path, { recursive: true }),
-      () => promisified((done) => fs.mkdir(path, { recursive: true }, (error) => done(error))),
+      () => void fs.mkdirSync(path, options),
+      () => promisified((done) => fs.mkdir(path, options, (error) => done(error))),
     )
   }
 
@@ -167,8 +179,8 @@ export class NodeFileSystem implements FileSystem {
 
   async #open(path: string, flags: number, syncs: DeviceSyncs | null = this.#syncs): Promise<FileHandle> {
     const descriptor = await inlineIo.run(
-      () => fs.openSync(path, flags, FILE_MODE),
-      () => openInPool(path, flags),
+      () => fs.openSync(path, flags, this.#fileMode),
+      () => openInPool(path, flags, this.#fileMode),
     )
     return new NodeFileHandle(path, descriptor, syncs)
   }
@@ -187,8 +199,8 @@ export class NodeFileSystem implements FileSystem {
 
 const FILE_MODE = 0o644
 
-function openInPool(path: string, flags: number): Promise<number> {
-  return promisified((done) => fs.open(path, flags, FILE_MODE, done))
+function openInPool(path: string, flags: number, mode?: number): Promise<number> {
+  return promisified((done) => fs.open(path, flags, mode, done))
 }
 
 function openFlags(options: OpenOptions): number {

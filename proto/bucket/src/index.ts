@@ -100,6 +100,7 @@ export {
   type RequestOptions,
 } from './store/object-store.ts'
 export { openStore } from './store/open-store.ts'
+export { restrictBucket, restrictLocation } from './store/restrict-location.ts'
 export { type AttemptReport, type RequestOutcome, RetryingStore } from './store/retrying-store.ts'
 export { isLostObject, isValidKey, objectCorrupt, objectNotFound } from './store/store-errors.ts'
 export { SubdirectoryStore } from './store/subdirectory-store.ts'

@@ -1,6 +1,6 @@
 /** Table writers with worker threads, against a real broker, a directory and an S3 server. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -80,6 +80,19 @@ function startWriter(name: string, topics: readonly string[]): AsyncDisposable &
 function untilNumbers(table: TestTable, expected: readonly number[]): Promise<void> {
   return until(async () => String(await table.numbers()) === String(expected), `the rows ${expected}`)
 }
+
+test('other users cannot read a table, also an idle one of an earlier release', {
+  skip: process.platform === 'win32' && 'no modes',
+}, async () => {
+  await createTable('private')
+  const location = join(directory, 'private')
+  await send('private', [1, 2])
+  await runOnce('private')
+  assert.equal(statSync(location).mode & 0o007, 0)
+  chmodSync(location, 0o755)
+  await runOnce('private')
+  assert.equal(statSync(location).mode & 0o007, 0)
+})
 
 test('a table is backfilled and kept current, with committed records only, also of new partitions', async () => {
   const table = await createTable('live')

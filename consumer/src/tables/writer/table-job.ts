@@ -1,5 +1,7 @@
 /** Schedules the rounds and the maintenance of one table. Maintenance and updates of another catalog run in the background. */
 
+import { basename } from 'node:path'
+import { type BucketLocation, restrictLocation } from '@stratalog/bucket'
 import { type BackoffOptions, backoffDelayMs, type Client, delay, type TableAssignment } from '@stratalog/client'
 import { parseTableLocation, type TableHead } from '@stratalog/iceberg'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
@@ -27,6 +29,7 @@ export interface TableJobParts {
 
 type Step = 'round' | 'catalog' | 'maintenance'
 
+const TABLE_DIRECTORIES: ReadonlySet<string> = new Set(['data', 'metadata'])
 const ROUND_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
 /** A wait is divided into steps, so that a shorter commit interval applies soon. */
 const WAIT_STEP_MS = 1000
@@ -52,6 +55,8 @@ export class TableJob {
   readonly #table: OpenTable
   readonly #mirror: CatalogMirror
   readonly #errors: Record<Step, StratalogError | null> = { round: null, catalog: null, maintenance: null }
+  readonly #location: BucketLocation
+  #isRestricted = false
   #mirroring: Promise<void> | null = null
   #mirroredAtMs = 0
   /** The greatest version that this writer has seen. */
@@ -68,6 +73,7 @@ export class TableJob {
     this.assignment = assignment
     this.#onEvent = onEvent
     this.#table = table
+    this.#location = location.bucket
     const setting = (): string => this.assignment.catalog
     this.#mirror = new CatalogMirror({ client: catalog, table, topic: assignment.topic, setting, signal })
     this.#sync = new TableSync({
@@ -97,7 +103,7 @@ export class TableJob {
     const { signal } = this.#controller
     for (let failureCount = 0; !signal.aborted;) {
       const startMs = performance.now()
-      const result = await this.#sync.round().catch(asStratalogError)
+      const result = await this.#round().catch(asStratalogError)
       if (signal.aborted) break
       const outcome = result instanceof Error ? 'failed' : result.outcome
       this.#setError('round', result instanceof Error ? result : result.error)
@@ -119,7 +125,7 @@ export class TableJob {
   /** Commits the records that the table lacks now, and maintains it. Errors: the first one. */
   async runOnce(): Promise<void> {
     for (let lostCount = 0; ;) {
-      const { head, outcome, error } = await this.#sync.round()
+      const { head, outcome, error } = await this.#round()
       lostCount = outcome === 'lost' ? lostCount + 1 : 0
       if (error !== null && outcome !== 'behind') throw error
       if (outcome === 'current') return await this.#maintain(head, true, Number.POSITIVE_INFINITY)
@@ -133,6 +139,14 @@ export class TableJob {
     this.#controller.abort()
     await this.#keyCache.close()
     await this.#table.store.close()
+  }
+
+  async #round(): ReturnType<TableSync['round']> {
+    const result = await this.#sync.round()
+    // Only a round shows that the location holds this table, and not somebody's files.
+    if (!this.#isRestricted) await restrictLocation(this.#location, (path) => TABLE_DIRECTORIES.has(basename(path)))
+    this.#isRestricted = true
+    return result
   }
 
   /** After a failure, the next round tries again. */

@@ -1,6 +1,6 @@
 /** What is specific to files. conformance.test.ts covers the requests. */
 import assert from 'node:assert/strict'
-import { linkSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, linkSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '@stratalog/test-support'
@@ -41,6 +41,26 @@ test('a private store is readable only by its owner', {
   await new DirectoryStore(root, { isPrivate: true }).put('a/key', Buffer.alloc(1))
   const modes = ['', 'a', 'a/key'].map((path) => statSync(join(root, path)).mode & 0o777)
   assert.deepEqual(modes, [0o700, 0o700, 0o600])
+})
+
+test('other users cannot read a root that was missing or empty, nor what is added to a shared one', {
+  skip: process.platform === 'win32' && 'no modes',
+}, async (t) => {
+  const parent = temporaryDirectory(t)
+  const roots = ['missing', 'empty', 'shared'].map((name) => join(parent, name))
+  for (const root of roots.slice(1)) {
+    mkdirSync(root)
+    chmodSync(root, 0o755)
+  }
+  writeFileSync(join(parent, 'shared', 'photo.jpg'), 'cat')
+  await Promise.all(
+    roots.flatMap((root) => ['a/key', 'key'].map((key) => new DirectoryStore(root).put(key, Buffer.alloc(1)))),
+  )
+  const paths = ['missing', 'empty', 'shared', 'shared/a', 'shared/key']
+  assert.deepEqual(
+    paths.filter((path) => (statSync(join(parent, path)).mode & 0o007) !== 0),
+    ['shared'],
+  )
 })
 
 test('a root that is a file is an error, not an empty store', async (t) => {

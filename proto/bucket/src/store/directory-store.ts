@@ -9,6 +9,7 @@ import type { Dirent } from 'node:fs'
 import { type FileHandle, link, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { isExposed, permissionsBelow, restrictDirectory } from '@stratalog/proto/private-directory'
 import type {
   GetOptions,
   ListedObject,
@@ -29,7 +30,7 @@ import {
 } from './store-errors.ts'
 
 export interface DirectoryStoreOptions {
-  /** Whether only the owner may read new files and directories. Default false: the umask decides. */
+  /** Whether only the owner may read new files and directories. Default false: the root may admit its group too. */
   readonly isPrivate?: boolean | undefined
   /** The most keys in one page of a listing. Default 10,000. */
   readonly pageKeysMax?: number | undefined
@@ -56,15 +57,13 @@ const STATS_IN_FLIGHT_MAX = 4
 
 export class DirectoryStore implements ObjectStore {
   readonly url: string
-  readonly #fileMode: number
-  readonly #directoryMode: number
+  readonly #isPrivate: boolean
   readonly #pageKeysMax: number
 
   /** @param root an absolute path. The first PUT creates it. */
   constructor(root: string, { isPrivate = false, pageKeysMax = PAGE_KEYS_MAX }: DirectoryStoreOptions = {}) {
     this.url = root
-    this.#fileMode = isPrivate ? 0o600 : 0o666
-    this.#directoryMode = isPrivate ? 0o700 : 0o777
+    this.#isPrivate = isPrivate
     this.#pageKeysMax = pageKeysMax
   }
 
@@ -171,23 +170,27 @@ export class DirectoryStore implements ObjectStore {
 
   /** Creates a file and its directory. A concurrent DELETE may remove that directory while it is empty. */
   async #createFile(path: string): Promise<FileHandle> {
+    const permissions = this.#isPrivate ? 0o700 : await this.#prepareRoot()
     for (let attemptCount = 1; ; attemptCount++) {
       try {
-        await this.#makeDirectory(dirname(path))
-        return await open(path, 'wx', this.#fileMode)
+        await makeDirectory(dirname(path), permissions)
+        return await open(path, 'wx', permissions & 0o666)
       } catch (error) {
         if (codeOf(error) !== 'ENOENT' || attemptCount === CREATE_ATTEMPTS_MAX) throw error
       }
     }
   }
 
-  /** Creates a directory and its parents durably. */
-  async #makeDirectory(path: string): Promise<void> {
-    const firstCreated = await mkdir(path, { recursive: true, mode: this.#directoryMode })
-    if (firstCreated === undefined) return
-    for (let created = path; created.length >= firstCreated.length; created = dirname(created)) {
-      await syncDirectory(dirname(created))
-    }
+  /**
+   * Creates the root, and restricts it while it is empty. Runs for every PUT, because a volume may be mounted later.
+   * @returns the permissions of new entries.
+   */
+  async #prepareRoot(): Promise<number> {
+    const stats = await unlessMissing(stat(this.url))
+    if (stats === null) await makeDirectory(this.url, 0o777)
+    else if (!stats.isDirectory() || !isExposed(stats)) return permissionsBelow(stats)
+    await restrictDirectory(this.url, () => false)
+    return permissionsBelow(await stat(this.url))
   }
 
   async #request<Result>(
@@ -213,6 +216,15 @@ export class DirectoryStore implements ObjectStore {
         },
       )
     }
+  }
+}
+
+/** Creates a directory and its parents durably. */
+async function makeDirectory(path: string, mode: number): Promise<void> {
+  const firstCreated = await mkdir(path, { recursive: true, mode })
+  if (firstCreated === undefined) return
+  for (let created = path; created.length >= firstCreated.length; created = dirname(created)) {
+    await syncDirectory(dirname(created))
   }
 }
 
