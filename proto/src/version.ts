@@ -1,2 +1,2 @@
 /** The release version, shared by all packages. A test compares it with each package.json. */
-export const VERSION = '0.6.0'
+export const VERSION = '0.7.0'
