@@ -24,7 +24,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { probe } from './probe.mjs'
 
 /** The feature levels at which the brokers of this release serve. */
-const FEATURE_LEVELS = { min: 5, max: 6 }
+const FEATURE_LEVELS = { min: 6, max: 7 }
 const PROBE_TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS = 2000
 /** The search for pods beyond `newCount` ends when this many in a row do not serve. */
@@ -158,7 +158,7 @@ async function checkFeatureLevel(pods) {
     const command = `stratalog cluster upgrade ${clientOptions}`.trim()
     return {
       reason: `the cluster is at feature level ${level}, and this release needs level ${FEATURE_LEVELS.min}`,
-      hint: `with release 0.5.0 on all pods, first run: kubectl exec --namespace ${namespace} ${name}-0 -- ${command}`,
+      hint: `with release 0.6.0 on all pods, first run: kubectl exec --namespace ${namespace} ${name}-0 -- ${command}`,
     }
   }
   if (level <= FEATURE_LEVELS.max) return null

@@ -1870,9 +1870,8 @@ export namespace stratalog {
       foundingId: string
       /** The recoveries of the last three days, newest first. They do not make the cluster unhealthy. */
       incidents: stratalog.v1.Incident[]
-      /** Absent from brokers before release 0.5.0, and for callers who may not see the problems. */
+      /** Absent for callers who may not see the problems. */
       tolerance: stratalog.v1.FailureTolerance | null
-      /** Absent from brokers before release 0.5.0. */
       history: stratalog.v1.History | null
     }
     namespace DescribeClusterResponse {
@@ -2250,7 +2249,6 @@ export namespace stratalog {
       metadataOffset: number
       /** Whether the responding broker is in the standby site. */
       isStandby: boolean
-      /** Absent from brokers before release 0.5.0. */
       history: stratalog.v1.History | null
     }
     namespace DescribeTopicsResponse {
@@ -3116,7 +3114,7 @@ export namespace stratalog {
       byKey: boolean
       /** Creates three partitions that act as priorities: 0 normal, 1 high, 2 low. Replaces partition_count. */
       priorities: boolean
-      /** The keys take turns. Excludes by_key. Since feature level 6. */
+      /** The keys take turns. Excludes by_key. */
       fair: boolean
       /** Requires `fair`. Replaces the limits of an existing queue; unset = unchanged. */
       perKey: stratalog.v1.KeyLimits | null
@@ -6493,13 +6491,10 @@ export namespace stratalog {
     interface ForwardedDelays {
       /** By job: whether it is due `delay_ms` after the coordinator receives it. Otherwise it is due at `at_ms`. */
       isRelative: boolean[]
-      /** The sender can read a response that reports pending jobs. */
-      readsPending: boolean
     }
     namespace ForwardedDelays {
       interface $Properties {
         isRelative?: boolean[] | null
-        readsPending?: boolean | null
       }
       function create(properties?: $Properties): ForwardedDelays
       function encode(message: $Properties, writer?: Writer): Writer
@@ -7420,4 +7415,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: b19d22ff231d00aa16c87ff6b4f53aa84fc5a0fc07012222a4bee10092324b06
+// Seal: a124e793c5f922a9ae66fc2f7bfdb4bff30c4a760f537dd3c62c4f7c8ed7da92

@@ -29153,7 +29153,7 @@ return ForwardedSchedules;
 })();
 v1.ForwardedDelays = (function() {
 const ForwardedDelays = {};
-ForwardedDelays.create = (properties) => ({ isRelative: properties?.isRelative ?? [], readsPending: properties?.readsPending ?? false });
+ForwardedDelays.create = (properties) => ({ isRelative: properties?.isRelative ?? [] });
 ForwardedDelays.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -29163,8 +29163,6 @@ if (_depth > $util.recursionLimit)
 throw $Error("max depth exceeded");
 if (message.isRelative != null && message.isRelative.length)
 writer.uint32(8010).bools(message.isRelative);
-if (message.readsPending != null && $Object.hasOwnProperty.call(message, "readsPending") && message.readsPending !== false)
-writer.uint32(8016).bool(message.readsPending);
 return writer;
 };
 ForwardedDelays.decode = function (reader, length, _end, _depth, _target) {
@@ -29174,7 +29172,7 @@ if (_depth === $undefined)
 _depth = 0;
 if (_depth > $Reader.recursionLimit)
 throw $Error("max depth exceeded");
-let end, message, value;
+let end, message;
 if (length === $undefined)
 end = reader.len;
 else {
@@ -29184,7 +29182,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { isRelative: [], readsPending: false };
+message = _target || { isRelative: [] };
 while (reader.pos < end) {
 $field();
 let tag = reader.tag();
@@ -29207,12 +29205,6 @@ break;
 if (!(message.isRelative && message.isRelative.length))
 message.isRelative = [];
 $entry(), message.isRelative.push(reader.bool());
-continue;
-}
-case 1002: {
-if (wireType !== 0)
-break;
-message.readsPending = reader.bool();
 continue;
 }
 }
@@ -33406,4 +33398,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 8f95ee6411fdd03ca87c879470405445c27088094124ceacdbb1703d60ae47f7
+// Seal: 295ab030c473dad06f202a740477720320686a2a3606028d0fe83960c1851325

@@ -53,7 +53,7 @@ function mayReplicate(peer: Partial<PeerIdentity>, image = IMAGE, directory = di
     registeredAt: null,
     foundingId: null,
     version: '0',
-    featureLevelMax: 5,
+    featureLevelMax: 6,
   }
   return directory.mayReplicate({ ...identity, ...peer })
 }

@@ -16,7 +16,6 @@ import { assertJoinable } from './level-migrator.ts'
 import {
   type PeerRegistrationResponse,
   REGISTER,
-  REGISTER_IN_SITE,
   RENEW_METADATA_REPLICA,
   WHO_AM_I,
   type WhoAmIResponse,
@@ -208,7 +207,6 @@ export class ClusterJoiner {
       return { ...response, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
     }
     requests.serve(REGISTER, register)
-    requests.serve(REGISTER_IN_SITE, register)
     requests.serve(RENEW_METADATA_REPLICA, async (lostReplica, from) => {
       this.#assertFoundingIdKnown(from)
       return { generation: await controller().renewReplica(METADATA_TOPIC_ID, METADATA_PARTITION, lostReplica) }

@@ -13,7 +13,7 @@ const identity = {
   registeredAt: null,
   foundingId: null,
   version: '0',
-  featureLevelMax: 5,
+  featureLevelMax: 6,
 }
 const EMPTY: WhoAmIResponse = { clusterId: null, foundingId: null, directoryId: null, controllerIds: [] }
 const address = (port: number): PeerAddress => ({ host: '127.0.0.1', port })

@@ -10,7 +10,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import type { SharedSettings } from '../config/shared-settings.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
-import { changedTopicDefaults, needsMigration } from '../controller/level-migration.ts'
+import { changedTopicDefaults, hasLocalTopicDefaults, needsMigration } from '../controller/level-migration.ts'
 import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import { isFenced } from '../metadata/recovery-state.ts'
@@ -97,6 +97,7 @@ export class LevelMigrator {
         hint: 'Restart it with this release. For an upgrade without downtime, upgrade one release at a time; see docs/upgrades.md.',
       }
     }
+    if (!hasLocalTopicDefaults(image)) return null
     const changes = this.#files.size === 0 ? [] : changedTopicDefaults(image, this.#files)
     if (changes.length > 0) {
       return {

@@ -122,9 +122,6 @@ export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationRespo
   ),
 }
 
-/** The kind under which a broker of release 0.5.0 sends a {@link REGISTER} with a site. */
-export const REGISTER_IN_SITE: typeof REGISTER = { ...REGISTER, kind: 'register-in-site' }
-
 /** Requests a new generation (incarnation number) for a replica of the metadata log that has lost its data. */
 export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 'generation'>> = {
   kind: 'renew-metadata-copy',

@@ -105,11 +105,10 @@ test('the brokers of a host or a disk divide its rates, also changed ones, and n
 test('a setting or value with another spelling in the metadata is stored with that spelling', () => {
   const [name, storedName] = ['replay.background.bytes.per.second', 'replay.beside.live.bytes.per.second'] as const
   const set = { [storedName]: '7', 'topic.defaults.queue.order': 'put' }
-  assert.deepEqual(checkedChange({ set, unset: [] }), { set, unset: [] })
   const standard = { [name]: '7', 'topic.defaults.queue.order': 'fifo' }
   assert.deepEqual(checkedChange({ set: standard, unset: [] }), { set, unset: [] })
   assert.deepEqual(checkedChange({ set: {}, unset: [name] }), { set: {}, unset: [storedName] })
-  assert.ok(checkedChange({ set, unset: [name] }) instanceof StratalogError)
+  assert.ok(checkedChange({ set, unset: [] }) instanceof StratalogError)
 
   const dynamic = new DynamicSettings(loadConfig())
   const brokerSettings = stored([['all', set]])

@@ -12,22 +12,12 @@
  */
 
 /** The release that introduced each level; index 0 is level 1. */
-export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0']
+export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0']
 
 export type Feature = keyof typeof FEATURES
 
 /** The level that each feature needs. */
-const FEATURES = {
-  'parked-jobs': 6,
-  'renamed-queue-groups': 6,
-  'moved-keys': 6,
-  'resumed-restores': 6,
-  'fair-queues': 6,
-  'surplus-jobs': 6,
-  'carried-jobs': 6,
-  'released-job-ids': 6,
-  'original-job-ids': 6,
-} as const
+export const FEATURES = {} as const
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length
@@ -36,7 +26,7 @@ export const FEATURE_LEVEL_MAX: number = RELEASES.length
  * The lowest level at which a broker serves: that of the previous release. A peer that supports less is refused, and a
  * cluster below it is raised by controller/level-migration.ts.
  */
-export const FEATURE_LEVEL_MIN = 5
+export const FEATURE_LEVEL_MIN = 6
 
 export function levelOf(feature: Feature): number {
   return FEATURES[feature]

@@ -38,14 +38,13 @@ export function assertNoStoredNames({ set, unset }: SettingsChange): void {
 
 /**
  * Validates a change, resolves its aliases and normalizes its values. If the change is invalid, returns an
- * INVALID_CONFIG error that names the setting and gives the allowed values or another reason. Accepts stored
- * names, because a broker of release 0.5.0 sends them to the controller.
+ * INVALID_CONFIG error that names the setting and gives the allowed values or another reason.
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
   const normalizedChange = { set: {} as Record<string, string>, unset: [] as string[] }
   for (const [givenName, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
-    const name = nativeSettingName(fromStoredSettingName(givenName))
+    const name = nativeSettingName(givenName)
     const key = storedSettingName(name)
     const setting = table.get(name)
     const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)

@@ -185,7 +185,6 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'Set when partitions are added. Readers of current values then fail if a key may have lost its newest record (see docs/keys.md).',
     ),
     defaultType: restricted(BOOLEAN, 'false', (value) => value === 'false'),
-    feature: 'moved-keys',
   },
   {
     ...config(TABLE_LOCATION, 'tableLocation', LOCATION_TYPE, '').describe(
@@ -241,22 +240,13 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
   config('queue.order', 'queueOrder', QUEUE_ORDER, 'put').describe(
     'With `fifo` (reported as `put`), jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished. With `fair`, the keys take turns.',
   ),
-  {
-    ...config('queue.key.concurrency', 'queueKeyConcurrency', int32(0, 1_000_000), '0').describe(
-      'With fair order, the number of jobs of one key that the workers of a group may hold; 0 for no limit.',
-    ),
-    feature: 'fair-queues',
-  },
-  {
-    ...config('queue.key.rate.max', 'queueKeyRateMax', int32(0, 1_000_000_000), '0').describe(
-      'With fair order, the number of deliveries of one key to a group in any `queue.key.rate.period.ms`; 0 for no limit.',
-    ),
-    feature: 'fair-queues',
-  },
-  {
-    ...config('queue.key.rate.period.ms', 'queueKeyRatePeriodMs', int32(1, 86_400_000), '1000').describe(
-      'The period of `queue.key.rate.max`.',
-    ),
-    feature: 'fair-queues',
-  },
+  config('queue.key.concurrency', 'queueKeyConcurrency', int32(0, 1_000_000), '0').describe(
+    'With fair order, the number of jobs of one key that the workers of a group may hold; 0 for no limit.',
+  ),
+  config('queue.key.rate.max', 'queueKeyRateMax', int32(0, 1_000_000_000), '0').describe(
+    'With fair order, the number of deliveries of one key to a group in any `queue.key.rate.period.ms`; 0 for no limit.',
+  ),
+  config('queue.key.rate.period.ms', 'queueKeyRatePeriodMs', int32(1, 86_400_000), '1000').describe(
+    'The period of `queue.key.rate.max`.',
+  ),
 ]

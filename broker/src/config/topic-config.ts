@@ -2,12 +2,11 @@
 
 import { nearestName, type StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
-import { allows } from './feature-levels.ts'
 import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
 import { parseLong } from './kafka-values.ts'
 import { hasKeyIndex } from './partition-config.ts'
 import { SAME_AS_TOTAL } from './remote-storage-rules.ts'
-import { EFFECTIVE_TOPIC_KEYS, KEYS_MOVED, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
+import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
 import type { ValueType } from './value-type.ts'
 import { invalidConfig } from './value-type.ts'
 
@@ -110,11 +109,6 @@ export function describeTopicConfig(
     const value = given ?? ownDefault ?? entry.default
     return [{ key, value, source, documentation, note: noteOf(entry, value, resolved) }]
   })
-}
-
-/** Whether clients and backups are given the entry. Until its feature level, `keys.moved` is unknown, not false. */
-export function isKnownAt(image: { readonly featureLevel: number }, { key }: TopicConfigEntry): boolean {
-  return key !== KEYS_MOVED || allows(image, 'moved-keys')
 }
 
 /** Returns the text for {@link TopicConfigEntry.note}. */

@@ -24,6 +24,7 @@ import { atCapacity } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
+import { migrates } from './level-migration.ts'
 import { lacksStorage, RejectedBrokers } from './lost-storage.ts'
 import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 
@@ -34,7 +35,7 @@ export interface PendingCommand extends Omit<ControllerRequest, 'command' | 'may
 export interface ActiveControllerOptions {
   readonly metadataLog: MetadataLog
   readonly clock: Clock
-  readonly context: Omit<DecisionContext, 'hasLostStorage' | 'lastMoveOffset'>
+  readonly context: Omit<DecisionContext, 'hasLostStorage' | 'lastMoveOffset' | 'grownTopicIds'>
   /** Queries the partition leaders, to refresh what `context.hasLeader` returns. */
   readonly refreshLeaderReports: () => Promise<void>
 }
@@ -87,6 +88,8 @@ export class ActiveController {
   #closed = false
   /** See DecisionContext.lastMoveOffset. Moves of earlier terms count as started at the beginning of this one. */
   #lastMoveOffset = 0
+  /** The topics that have grown, as of this end of the log; null until the level migration needs them. */
+  #grown: { readonly logEndOffset: number; readonly topicIds: readonly string[] } | null = null
   /** While the term is `leaderEpoch`, no decision is made until the image has reached `endOffset`. */
   #barrier = { leaderEpoch: -1, endOffset: 0 }
 
@@ -126,6 +129,8 @@ export class ActiveController {
       this.#enqueueAfter(queued, (done) => metadataLog.confirmLeadership(done))
     } else if (requested.type === 'register-broker' && lacksStorage(metadataLog.image, requested.registration)) {
       this.#enqueueAfter(queued, (done) => void refreshLeaderReports().then(done, reject))
+    } else if (migrates(metadataLog.image, requested)) {
+      this.#enqueueAfter(queued, (done) => void this.#readGrownTopics().then(done, reject))
     } else this.#queue.push(queued)
     this.#processQueue()
     try {
@@ -153,6 +158,16 @@ export class ActiveController {
       this.#queue.push(command)
       this.#processQueue()
     })
+  }
+
+  /** The result is kept, so that the retry of a command succeeds if reading a long log has outlasted its timeout. */
+  async #readGrownTopics(): Promise<void> {
+    const { metadataLog } = this.#options
+    const { logEndOffset, isLeader } = metadataLog
+    if (!isLeader || this.#grown?.logEndOffset === logEndOffset) return
+    // The previous leader may have added partitions that are not applied yet. This one adds none before the migration.
+    await metadataLog.whenApplied(logEndOffset)
+    this.#grown = { logEndOffset, topicIds: await metadataLog.grownTopicIds() }
   }
 
   #processQueue(): void {
@@ -208,7 +223,7 @@ export class ActiveController {
     const outcomes: Outcome[] = []
     const records: AttributedRecord[] = []
     let bytes = 0
-    const context = { ...this.#context, lastMoveOffset: this.#lastMoveOffset }
+    const context = { ...this.#context, lastMoveOffset: this.#lastMoveOffset, grownTopicIds: this.#grown?.topicIds }
     let nextImage = image
     let startsMove = false
     while (this.#queue.length > 0 && outcomes.length < BATCH_COMMANDS_MAX && bytes < BATCH_BYTES_MAX) {

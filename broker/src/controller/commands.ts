@@ -138,11 +138,7 @@ export type Command =
   /** Writes only the records of level-migration.ts. */
   | { readonly type: 'migrate-level' }
   /** Raises the feature level; 0 = to the highest that every broker supports. */
-  | {
-      readonly type: 'upgrade-cluster'
-      readonly featureLevel: number
-      readonly grownTopicIds?: readonly string[] | undefined
-    }
+  | { readonly type: 'upgrade-cluster'; readonly featureLevel: number }
   | {
       readonly type: 'drain-broker'
       readonly brokerId: number
@@ -246,6 +242,8 @@ export interface DecisionContext {
   readonly hasLostStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */
   readonly featureLevelMaxOf: (broker: BrokerImage) => number | null
+  /** The topics that have ever gained partitions. The level migration waits while they are unknown. */
+  readonly grownTopicIds?: readonly string[] | undefined
   /** No move has been started or retargeted beyond this offset of the metadata log. Default: 0. */
   readonly lastMoveOffset?: number
   /** Returns this broker's value of `standby.replicas`. Default: that of the setting. */

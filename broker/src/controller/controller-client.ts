@@ -6,7 +6,6 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { allows } from '../config/feature-levels.ts'
 import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -428,16 +427,11 @@ export class ControllerClient {
    * Errors: FEATURE_UPDATE_FAILED, which lists the brokers that do not support it or are down.
    */
   async upgradeCluster(featureLevel: number, validateOnly = false): Promise<FeatureLevelChange> {
-    const upgrade = async (isDryRun: boolean, grownTopicIds?: string[]): Promise<FeatureLevelChange> => {
-      const { result } = await this.#execute({ type: 'upgrade-cluster', featureLevel, grownTopicIds }, isDryRun)
-      return {
-        featureLevel: Number(result['featureLevel']),
-        previousFeatureLevel: Number(result['previousFeatureLevel']),
-      }
+    const { result } = await this.#execute({ type: 'upgrade-cluster', featureLevel }, validateOnly)
+    return {
+      featureLevel: Number(result['featureLevel']),
+      previousFeatureLevel: Number(result['previousFeatureLevel']),
     }
-    // The dry run shows that the active controller knows `grownTopicIds`.
-    const marksTopics = !validateOnly && !allows(this.image, 'moved-keys') && allows(await upgrade(true), 'moved-keys')
-    return await upgrade(validateOnly, marksTopics ? await this.#metadataLog.grownTopicIds() : undefined)
   }
 
   /**

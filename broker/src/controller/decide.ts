@@ -61,7 +61,7 @@ export function decideOnce(
   const executed = image.commands.get(commandId)
   if (executed !== undefined) return accepted([], executed.result)
   const decide = DECISIONS[command.type] as Decide<Command['type']>
-  const migration = migrationRecords(image, command)
+  const migration = migrationRecords(image, command, context)
   if (migration instanceof StratalogError) return migration
   const decision = decide(migration.length === 0 ? image : replay(image, migration), command as never, context)
   if (decision instanceof StratalogError) return decision

@@ -23,7 +23,7 @@ class Cluster {
     isRegisteredProcessUp: ({ brokerId }) => this.running.has(brokerId),
     hasLeader: (topicId, partition) => !this.leaderless.has(`${this.image.topicsById.get(topicId)?.name}-${partition}`),
     hasLostStorage: () => false,
-    featureLevelMaxOf: () => 5,
+    featureLevelMaxOf: () => 6,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }
 
@@ -32,7 +32,7 @@ class Cluster {
     const cluster = new Cluster()
     const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
     const controllers = ids.slice(0, 3).map((brokerId) => ({ brokerId, generation: 0 }))
-    cluster.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 5 })
+    cluster.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 6 })
     for (const id of ids) cluster.register({ brokerId: id, rack: racks[id - 1] ?? '' })
     return cluster
   }
@@ -221,7 +221,7 @@ test('a broker that belongs to no cluster yet joins, and follows the metadata as
 test('a cluster is bootstrapped only once', () => {
   const cluster = Cluster.of(1)
   const controllers = [{ brokerId: 1, generation: 0 }]
-  const founding = { type: 'found-cluster', controllers, featureLevel: 5 } as const
+  const founding = { type: 'found-cluster', controllers, featureLevel: 6 } as const
   assert.deepEqual(cluster.run({ ...founding, clusterId: 'c' }), [])
   cluster.refused({ ...founding, clusterId: 'd' }, 'INCONSISTENT_CLUSTER_ID', /cluster c, not d/)
   new Cluster().refused({ ...founding, clusterId: 'd', controllers: [] }, 'INVALID_REQUEST', /at least one/)

@@ -9,7 +9,6 @@
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import { allows, FEATURE_LEVEL_MAX, type Feature, levelOf, releaseFor } from '../config/feature-levels.ts'
 import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from '../config/topic-config.ts'
-import { KEYS_MOVED } from '../config/topic-config-keys.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
@@ -24,7 +23,7 @@ const LISTED_COUNT_MAX = 10
  */
 export function decideUpgradeCluster(
   image: MetadataImage,
-  { featureLevel: requested, grownTopicIds = [] }: CommandOf<'upgrade-cluster'>,
+  { featureLevel: requested }: CommandOf<'upgrade-cluster'>,
   context: DecisionContext,
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
@@ -48,17 +47,7 @@ export function decideUpgradeCluster(
       `feature level ${featureLevel} cannot be enabled yet: ${joinFirst(reasons, LISTED_COUNT_MAX, '; ')}`,
     )
   }
-  const marks = grownTopicIds
-    .filter((topicId) => image.topicsById.has(topicId))
-    .map(
-      (topicId): MetadataRecord => ({
-        type: 'topic-config-changed',
-        topicId,
-        set: { [KEYS_MOVED]: 'true' },
-        unset: [],
-      }),
-    )
-  return accepted([{ type: 'feature-level-raised', featureLevel }, ...marks], result)
+  return accepted([{ type: 'feature-level-raised', featureLevel }], result)
 }
 
 /**
@@ -130,10 +119,7 @@ export function checkRecordFeatures(image: MetadataImage, records: readonly Meta
 /** Returns the features that a record requires. Add new record types and new fields here. */
 function featuresOf(record: MetadataRecord): readonly Feature[] {
   const ofTopicConfigs = (configs: Readonly<Record<string, string>>): Feature[] =>
-    Object.entries(configs).flatMap(([name, value]) => {
-      const key = name.replace(TOPIC_DEFAULTS_PREFIX, '')
-      return key === 'queue.order' && value === 'fair' ? 'fair-queues' : (topicConfigKey(key)?.feature ?? [])
-    })
+    Object.keys(configs).flatMap((name) => topicConfigKey(name.replace(TOPIC_DEFAULTS_PREFIX, ''))?.feature ?? [])
   switch (record.type) {
     case 'topic-created':
       return ofTopicConfigs(record.configs)

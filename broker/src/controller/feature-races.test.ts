@@ -24,7 +24,7 @@ class Brokers {
 
   constructor() {
     const controllers = [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 }))
-    this.decide({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 5 })
+    this.decide({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 6 })
   }
 
   start(brokerId: number, featureLevelMax: number): void {
@@ -74,7 +74,7 @@ class Brokers {
 
 const brokerId = fc.integer({ min: 1, max: 4 })
 /** Mostly what an upgrade does, so that some of them succeed. */
-const release = fc.constantFrom(5, 6, 6, 6)
+const release = fc.constantFrom(6, 7, 7, 7)
 const step = fc.oneof(
   {
     weight: 3,
@@ -88,7 +88,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: brokerId.map((id) => (all: Brokers) => all.stop(id)) },
   {
     weight: 2,
-    arbitrary: fc.constantFrom(0, 6).map((featureLevel) => (all: Brokers) => {
+    arbitrary: fc.constantFrom(0, 7).map((featureLevel) => (all: Brokers) => {
       all.decide({ type: 'upgrade-cluster', featureLevel })
     }),
   },
@@ -110,7 +110,7 @@ test('property: despite concurrent starts and registrations, every broker suppor
         each(all)
         all.check()
       }
-      if (all.image.featureLevel === 6) raisedCount++
+      if (all.image.featureLevel === 7) raisedCount++
     }),
     { numRuns: 1000 },
   )

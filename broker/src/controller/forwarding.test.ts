@@ -186,11 +186,11 @@ test('closing settles the commands in flight', async () => {
 
 test('an upgrade is forwarded, and can be validated first', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
-  const raised = { featureLevel: 6, previousFeatureLevel: 5 }
+  const raised = { featureLevel: 7, previousFeatureLevel: 6 }
   assert.deepEqual(await cluster.controller(2).upgradeCluster(0, true), raised)
-  assert.equal(cluster.controller(2).image.featureLevel, 5)
-  assert.deepEqual(await cluster.controller(2).upgradeCluster(0), raised)
   assert.equal(cluster.controller(2).image.featureLevel, 6)
+  assert.deepEqual(await cluster.controller(2).upgradeCluster(0), raised)
+  assert.equal(cluster.controller(2).image.featureLevel, 7)
   assert.deepEqual(cluster.node(1).failures, [])
 })
 

@@ -12,11 +12,14 @@ import { brokerIdsOf, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { ClusterIntent, MetadataRecord } from '../metadata/metadata-records.ts'
 import { controllerCountBeforeLoss } from '../metadata/recovery-state.ts'
 import { assignedReplicas } from '../metadata/sites.ts'
-import type { Command } from './commands.ts'
+import type { Command, DecisionContext } from './commands.ts'
 import { memberCountOf, newClusterIntent, TOLERANT_COUNT } from './intent.ts'
+import { keysMovedRecord } from './topic-decisions.ts'
 
 /** From this level on, a leader promotes a replica only after the controller has approved it. */
 const APPROVALS_LEVEL = 3
+/** From this level on, the metadata holds the desired state, and all brokers apply the same topic defaults. */
+const INTENT_LEVEL = 5
 /** Maximum number of topics listed for a setting. */
 const LISTED_COUNT_MAX = 3
 
@@ -32,17 +35,37 @@ export function needsMigration({ clusterId, featureLevel }: MetadataImage): bool
   return clusterId !== null && featureLevel < FEATURE_LEVEL_MIN
 }
 
+/** Whether the command would raise the level, for which it needs `DecisionContext.grownTopicIds`. */
+export function migrates(image: MetadataImage, { type }: Command): boolean {
+  return needsMigration(image) && MIGRATING_COMMANDS.has(type)
+}
+
+/** Whether each broker applies its own topic defaults until the migration. */
+export function hasLocalTopicDefaults({ featureLevel }: MetadataImage): boolean {
+  return featureLevel < INTENT_LEVEL
+}
+
 /** Returns the records that must precede those of a command, or a retriable error if it must wait for the migration. */
-export function migrationRecords(image: MetadataImage, { type }: Command): MetadataRecord[] | StratalogError {
-  if (!needsMigration(image) || type === 'barrier') return []
-  if (!MIGRATING_COMMANDS.has(type)) {
-    const text = `the active controller must first raise the feature level from ${image.featureLevel} to ${FEATURE_LEVEL_MIN}`
+export function migrationRecords(
+  image: MetadataImage,
+  command: Command,
+  context: DecisionContext,
+): MetadataRecord[] | StratalogError {
+  if (!needsMigration(image) || command.type === 'barrier') return []
+  const { featureLevel } = image
+  const { grownTopicIds } = context
+  if (!migrates(image, command) || grownTopicIds === undefined) {
+    const text = `the active controller must first raise the feature level from ${featureLevel} to ${FEATURE_LEVEL_MIN}`
     return new StratalogError('NOT_ENOUGH_REPLICAS', text, { hint: 'Its log gives the reason for the delay.' })
   }
   return [
     { type: 'feature-level-raised', featureLevel: FEATURE_LEVEL_MIN },
-    { type: 'cluster-intent-changed', intent: inheritedIntent(image) },
-    ...(image.featureLevel < APPROVALS_LEVEL ? approvalsOfMoves(image) : []),
+    ...(featureLevel < INTENT_LEVEL
+      ? [{ type: 'cluster-intent-changed', intent: inheritedIntent(image) } as const]
+      : []),
+    ...(featureLevel < APPROVALS_LEVEL ? approvalsOfMoves(image) : []),
+    // Below level 6, adding partitions did not set `keys.moved`.
+    ...grownTopicIds.filter((topicId) => image.topicsById.has(topicId)).map(keysMovedRecord),
   ]
 }
 

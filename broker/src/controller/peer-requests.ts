@@ -107,7 +107,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     registration: registrationSchema,
     featureLevelMax: wholeNumber(1),
   }),
-  v.object({ type: v.literal('upgrade-cluster'), featureLevel: number, grownTopicIds: v.array(text).optional() }),
+  v.object({ type: v.literal('upgrade-cluster'), featureLevel: number }),
   v.object({ type: v.literal('name-broker-host'), brokerId: number, hostName: text }),
   v.object({ type: v.literal('configure-broker'), brokerId: number, profile: profileSchema }),
   v.object({ type: v.literal('drain-broker'), brokerId: number, drained: v.boolean(), force: v.boolean() }),

@@ -33,7 +33,7 @@ const QUOTA: SecurityRecord = { type: 'quota-set', entity: { user: 'alice' }, ke
 
 function founded(): MetadataImage {
   const controllers = [{ brokerId: 1, generation: 0 }]
-  return replay(EMPTY_IMAGE, [{ type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 5 }])
+  return replay(EMPTY_IMAGE, [{ type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 6 }])
 }
 
 let serial = 0

@@ -6,7 +6,6 @@
 import { StratalogError } from '@stratalog/proto'
 import { checkTableSettings } from '@stratalog/proto/table-settings'
 import { cli } from '@stratalog/proto/terminal-text'
-import { allows } from '../config/feature-levels.ts'
 import { hasKeyIndex } from '../config/partition-config.ts'
 import { checkRemoteStorageChange, concernsRemoteStorage } from '../config/remote-storage-rules.ts'
 import { TABLE_LOCATION, tableSettingsOf } from '../config/table-config.ts'
@@ -151,10 +150,11 @@ export function decideAddPartitions(
   const partitions = newPartitions(image, topic, spec, context)
   if (partitions instanceof StratalogError) return partitions
   const { topicId } = topic
-  const records: MetadataRecord[] = [{ type: 'partitions-added', topicId, partitions }]
-  if (allows(image, 'moved-keys'))
-    records.push({ type: 'topic-config-changed', topicId, set: { [KEYS_MOVED]: 'true' }, unset: [] })
-  return accepted(records, { topicId })
+  return accepted([{ type: 'partitions-added', topicId, partitions }, keysMovedRecord(topicId)], { topicId })
+}
+
+export function keysMovedRecord(topicId: string): MetadataRecord {
+  return { type: 'topic-config-changed', topicId, set: { [KEYS_MOVED]: 'true' }, unset: [] }
 }
 
 /** @param setting the one that gives each key of the topic a current value. */

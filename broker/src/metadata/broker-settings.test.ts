@@ -17,7 +17,7 @@ function founded(): MetadataImage {
   const address = { host: 'h', port: 1, rack: '', peerHost: 'h', peerPort: 2 }
   const run = { directoryId: 'd', run: 'r', formerRuns: [], storageLost: false }
   return replay(EMPTY_IMAGE, [
-    { type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 5 },
+    { type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 6 },
     ...[1, 2].map((brokerId): MetadataRecord => ({ type: 'broker-registered', brokerId, ...address, ...run })),
   ])
 }

@@ -16,7 +16,7 @@ const FOUNDED: MetadataRecord = {
   type: 'cluster-founded',
   clusterId: 'c',
   controllers: [{ brokerId: 1, generation: 0 }],
-  featureLevel: 5,
+  featureLevel: 6,
 }
 
 const topicId = (serial: number): string => serial.toString(16).padStart(32, '0')

@@ -35,7 +35,7 @@ const FOUNDING: readonly MetadataRecord[] = [
     type: 'cluster-founded',
     clusterId: 'c',
     controllers: [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 })),
-    featureLevel: 5,
+    featureLevel: 6,
   },
   ...BROKER_IDS.map(registered),
 ]
@@ -88,7 +88,7 @@ const scripted: fc.Arbitrary<Scripted> = fc.oneof(
     .map(({ brokerId: id, folder: directory, runs }) =>
       fixed({
         type: 'register-broker',
-        featureLevelMax: 5,
+        featureLevelMax: 6,
         registration: {
           brokerId: id,
           clusterId: 'c',
@@ -147,7 +147,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
       isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       hasLostStorage: () => false,
-      featureLevelMaxOf: () => 5,
+      featureLevelMaxOf: () => 6,
       newTopicId: () => hexId(serial),
     }
     const decision = decideOnce(image, `command-${serial}`, command(image), context)
@@ -218,7 +218,7 @@ test('property: replicas are always on distinct existing brokers, and commands a
           isRegisteredProcessUp: () => false,
           hasLeader: () => true,
           hasLostStorage: () => false,
-          featureLevelMaxOf: () => 5,
+          featureLevelMaxOf: () => 6,
           newTopicId: () => hexId(1),
         }
         const repeated = decideOnce(image, (executed as { commandId: string }).commandId, { type: 'barrier' }, context)

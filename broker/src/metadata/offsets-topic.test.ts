@@ -44,7 +44,7 @@ function contextOf(down: readonly number[] = []): DecisionContext {
     isRegisteredProcessUp: () => false,
     hasLeader: () => true,
     hasLostStorage: () => false,
-    featureLevelMaxOf: () => 5,
+    featureLevelMaxOf: () => 6,
     newTopicId: () => 'c'.repeat(32),
   }
 }

@@ -20,7 +20,7 @@ const PEER: PeerIdentity = {
   registeredAt: null,
   foundingId: null,
   version: '0.1.0',
-  featureLevelMax: 5,
+  featureLevelMax: 6,
 }
 
 /** Requests to a broker that responds through its handlers, or with the given bytes. */

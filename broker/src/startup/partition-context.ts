@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
-import { allows } from '../config/feature-levels.ts'
 import { memoryShare } from '../config/memory-limit.ts'
 import { CommitLoop } from '../log/commit-loop.ts'
 import { Journal } from '../log/journal/journal.ts'
@@ -108,7 +107,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     matchOutline: parts.matchOutline,
     coldReads: parts.coldReads,
     validateSchemas: parts.validateSchemas,
-    isBeingRestored: (topic) => parts.isHeld(topic) && allows(parts.image(), 'resumed-restores'),
+    isBeingRestored: (topic) => parts.isHeld(topic),
     onLeadership,
     transactionalReplicas,
     traffic: new BrokerTraffic(),

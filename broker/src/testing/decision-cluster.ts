@@ -33,6 +33,7 @@ export class DecisionCluster {
     hasLeader: () => true,
     hasLostStorage: () => false,
     featureLevelMaxOf: () => FEATURE_LEVEL_MAX,
+    grownTopicIds: [],
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }
 

@@ -17,7 +17,7 @@ import {
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { withAbort } from '@stratalog/proto/waiting'
 import { historyModeOf } from '../config/remote-storage-rules.ts'
-import { describeTopicConfig, isKnownAt, resolveTopicConfig } from '../config/topic-config.ts'
+import { describeTopicConfig, resolveTopicConfig } from '../config/topic-config.ts'
 import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { SecurityImage } from '../metadata/security-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
@@ -240,17 +240,11 @@ async function deletedTopicsOf(host: TieringHost, image: MetadataImage): Promise
   return [...retained, ...purged].filter(({ isTiered }) => isTiered)
 }
 
-function savedTopicOf(
-  { topicDefaults, image }: TieringHost,
-  topic: TopicDefinition,
-  deletedAtMs: number | null,
-): SavedTopic {
+function savedTopicOf({ topicDefaults }: TieringHost, topic: TopicDefinition, deletedAtMs: number | null): SavedTopic {
   const { name, topicId, directoryName, partitionCount, replicationFactor, configs } = topic
   const own = new Map(Object.entries(configs))
   const resolved = resolveTopicConfig(own, topicDefaults)
-  const inherited = describeTopicConfig(own, topicDefaults).filter(
-    (entry) => entry.source !== 'topic' && isKnownAt(image(), entry),
-  )
+  const inherited = describeTopicConfig(own, topicDefaults).filter((entry) => entry.source !== 'topic')
   return {
     name,
     topicId,

@@ -36,9 +36,8 @@ interface Waiter {
   readonly complete: (error: StratalogError | null) => void
 }
 
-/** The lowest feature level that this release supports. Below it, brokers ignore some options of a job. */
-const FEATURE_LEVEL_MIN = 5
-const FAIR_FEATURE_LEVEL = 6
+/** The lowest feature level that this release supports. Below it, brokers ignore some options of a queue or a job. */
+const FEATURE_LEVEL_MIN = 6
 /** A queue that is in use notices new partitions and settings after about this time. */
 const REFRESH_INTERVAL_MS = 1000
 /** If a refresh is overdue by this long, enqueuing a high- or low-priority job first queries the queue's settings. */
@@ -175,9 +174,8 @@ export class QueueSetup {
     const priorities = declaresPriorities || [...includedWaiters].some(wantsPriorities)
     const request = { queue, partitionCount, byKey: order === 'key', fair: order === 'fair', perKey, priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
-    const [kind, levelMin] = order === 'fair' ? ['fair queues', FAIR_FEATURE_LEVEL] : ['queues', FEATURE_LEVEL_MIN]
-    if (response.featureLevel < levelMin) {
-      const message = `${kind} require feature level ${levelMin}; the cluster is at level ${response.featureLevel}`
+    if (response.featureLevel < FEATURE_LEVEL_MIN) {
+      const message = `queues require feature level ${FEATURE_LEVEL_MIN}; the cluster is at level ${response.featureLevel}`
       throw new StratalogError('INVALID_REQUEST', message, { hint: 'Run `stratalog cluster upgrade`.' })
     }
     const topic = await this.lookUp(signal)

@@ -106,48 +106,6 @@ test('a topic that has grown is copied with its keys together, unless it has los
   )
 })
 
-test('a cluster upgrade marks the topics that have grown', async () => {
-  using directory = new TemporaryDirectory()
-  const dataDir = directory.path
-  {
-    await using old = await startTestBroker({
-      dataDir,
-      topics: ['same', 'grown'],
-      dependencies: { featureLevelMax: 5 },
-    })
-    await using oldClient = createClient({ bootstrap: old.bootstrap })
-    await oldClient.admin.addPartitions('grown', 8)
-    assert.match(await run('cluster upgrade --level 6', 1, old), /stays at feature level 5, .* level 6: 1$/m)
-    assert.doesNotMatch(await run('topic describe grown', 0, old), /keys.moved +true/)
-  }
-  await using upgraded = await startTestBroker({ dataDir })
-  assert.match(await run('cluster upgrade', 0, upgraded), /from feature level 5 to 6/)
-  assert.match(await run('topic describe grown', 0, upgraded), /keys.moved +true/)
-  assert.doesNotMatch(await run('topic describe same', 0, upgraded), /keys.moved +true/)
-})
-
-test('a restore marks the topics that had grown below feature level 6', async () => {
-  using directory = new TemporaryDirectory()
-  await using old = await startTestBroker({ dependencies: { featureLevelMax: 5 } })
-  await using oldClient = createClient({ bootstrap: old.bootstrap })
-  await using producer = createProducer(oldClient)
-  const keys = Array.from({ length: 20 }, (_, index) => `k${index}`)
-  for (const topic of ['grown', 'same', 'chosen']) {
-    const partitionCount = topic === 'grown' ? 1 : 4
-    await oldClient.admin.createTopic({ name: topic, partitionCount })
-    for (const [index, key] of keys.entries())
-      await producer.send({ topic, key, value: '', ...(topic === 'chosen' && { partition: index % 4 }) })
-    if (topic === 'grown') await oldClient.admin.addPartitions(topic, 4)
-    await oldClient.admin.alterTopicConfig(topic, { set: { 'cleanup.policy': 'compact' } })
-  }
-  await run(`backup ${directory.path}`, 0, old)
-  await using target = await startTestBroker()
-  await run(`restore ${directory.path}`, 0, target)
-  assert.match(await run('topic describe grown', 0, target), /keys.moved +true/)
-  for (const topic of ['same', 'chosen'])
-    assert.doesNotMatch(await run(`topic describe ${topic}`, 0, target), /keys.moved +true/)
-})
-
 /** Deletes a key of partition 0, and waits until compaction has removed its tombstone. */
 async function loseTombstone(topic: string, key: string): Promise<void> {
   await send(topic, [[key, null, 0]])

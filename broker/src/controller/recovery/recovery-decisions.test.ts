@@ -39,7 +39,7 @@ test('the survivor becomes the only controller and replica once, and the feature
   const { controllers, featureLevel, nextProducerId } = cluster.image
   assert.deepEqual(controllers, [{ brokerId: 3, generation: 1 }])
   assert.deepEqual(cluster.topic('orders').partitions[0]?.replicas, [{ brokerId: 3, generation: 1 }])
-  assert.equal(featureLevel, 5)
+  assert.equal(featureLevel, 6)
   assert.equal(Math.floor(nextProducerId / 1e9), 1, 'producer ids are skipped once')
 })
 

@@ -89,8 +89,6 @@ export interface JobDispatchOptions {
   readonly parkingCount?: number | undefined
   /** Whether a delivery is saved before its worker receives it. Default: false. */
   readonly persistsDeliveryState?: boolean
-  /** See KeyWindows. Default: always. */
-  readonly mayKeepSurplus?: (() => boolean) | undefined
   /** See KeyWindows and FairSelection. */
   readonly windowCount?: number | undefined
   /** See FairSelection. Default: long ago. */
@@ -122,7 +120,7 @@ export class JobDispatch {
   readonly #outcomes: JobOutcomes
 
   constructor(options: JobDispatchOptions) {
-    const { rules, isBehind, mayExpireInBackground, mayKeepSurplus = () => true, windowCount } = options
+    const { rules, isBehind, mayExpireInBackground, windowCount } = options
     const { hasPriorities } = rules
     const afterSave = this.#afterSave
     const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false, options.topicName)
@@ -130,7 +128,7 @@ export class JobDispatch {
     const open = new OpenJobs(options.epoch, rules.isKeyOrdered, options.budget ?? new JobBudget(), name)
     const staged = new StagedJobs(open.ledgers, afterSave)
     const surplus = new Surplus(open, policy, (atMs) => backlog.scheduleScanBy(atMs))
-    const windows = { open, surplus, mayKeepSurplus, windowCount }
+    const windows = { open, surplus, windowCount }
     const keyed = rules.isKeyOrdered ? new KeyedJobs(windows, staged, hasPriorities) : null
     const redeliveries = new Redeliveries(open)
     const isolation = new CrashIsolation(open)

@@ -26,8 +26,6 @@ interface Window {
 export interface KeyWindowsOptions {
   readonly open: OpenJobs
   readonly surplus: Surplus
-  /** Whether the cluster's feature level allows a surplus to be stored. */
-  readonly mayKeepSurplus: () => boolean
   /** Default: {@link WINDOW_COUNT}. */
   readonly windowCount?: number | undefined
 }
@@ -107,7 +105,7 @@ export class KeyWindows {
     const key = orderingKeyOf(content)
     const window = key === null ? undefined : this.#windows[partition]?.get(key)
     if (window === undefined || window.isReading || window.offsets?.count) return window
-    return window.openCount >= this.#countMax(partition) && this.#options.mayKeepSurplus() ? window : undefined
+    return window.openCount >= this.#countMax(partition) ? window : undefined
   }
 
   #openSurplus(job: NewJob): void {

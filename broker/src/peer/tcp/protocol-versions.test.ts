@@ -57,7 +57,7 @@ test('a broker of the previous release can communicate, and an earlier one is re
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
   await until(() => subject.listener.messages.length === 1, 'the heartbeat')
   const earlier = await RawPeer.dial(subject.peers.address)
-  earlier.send(rawHello(rawIdentity(3, { featureLevelMax: 4 }), 'control', PREVIOUS_RELEASE))
+  earlier.send(rawHello(rawIdentity(3, { featureLevelMax: 5 }), 'control', PREVIOUS_RELEASE))
   assert.match((await earlier.waitForFrame('refusal')).reason, /broker 3 runs release .* which cannot run beside/)
 })
 

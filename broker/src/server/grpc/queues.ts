@@ -46,7 +46,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     async ({ queue, jobs, requestId }, context) => {
       const nowMs = queues.nowMs()
       const delayed = jobs.map((job) => delayedJobOf(job, nowMs))
-      const { ids, isPending, duplicates = [] } = await queues.delay(context, queue, delayed, requestId)
+      const { ids, isPending, duplicates } = await queues.delay(context, queue, delayed, requestId)
       return { ids: [...ids], pending: isPending, duplicates: [...duplicates] }
     },
     JOB_BATCH_LIMITS,

@@ -7,8 +7,6 @@
  */
 
 import type { GroupEntryMessage, JobPageMessage } from '@stratalog/bucket'
-import { StratalogError } from '@stratalog/proto'
-import { allows, levelOf } from '../../config/feature-levels.ts'
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
 import {
@@ -112,13 +110,9 @@ export class BackupApi {
    * the coordinator.
    */
   async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
-    const { access, coordinators, image } = this.#broker
+    const { access, coordinators } = this.#broker
     access.assertOnCluster(context, 'alter')
     checkState(request.state)
-    if (request.state.kind === 'queue' && request.state.openJobs.some(isSurplus) && !allows(image(), 'surplus-jobs')) {
-      const text = `the progress of group ${request.groupId} requires feature level ${levelOf('surplus-jobs')}`
-      throw new StratalogError('INVALID_REQUEST', text, { hint: 'Run `stratalog cluster upgrade`.' })
-    }
     await coordinators.send(request.groupId, IMPORT_GROUP_STATE, request)
   }
 
@@ -192,7 +186,7 @@ export class BackupApi {
    * name. It can be repeated, and needs no authorization. Errors: the coordinators'.
    */
   async renameOwnGroup(formerName: string, { name, topicId }: TopicImage): Promise<void> {
-    const { coordinators, locator, image } = this.#broker
+    const { coordinators, locator } = this.#broker
     const partition = locator.locate(formerName)?.partition
     if (name === formerName || partition === undefined) return
     const states: GroupBackupState[] = []
@@ -210,8 +204,7 @@ export class BackupApi {
     }
     // The controls come last, because a group with bindings skips jobs even without a worker.
     for (const state of states.toReversed()) await coordinators.send(name, IMPORT_GROUP_STATE, { groupId: name, state })
-    if (states.length > 0 && allows(image(), 'renamed-queue-groups'))
-      await coordinators.send(formerName, DROP_QUEUE_STATE, { groupId: formerName, topicId })
+    if (states.length > 0) await coordinators.send(formerName, DROP_QUEUE_STATE, { groupId: formerName, topicId })
   }
 
   /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */

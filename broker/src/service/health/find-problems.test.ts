@@ -24,7 +24,7 @@ function brokerOf(brokerId: number, health: Partial<BrokerHealth> = {}, isUp = t
     notices: [],
     health: { ...NO_PROBLEMS, ...health },
   }
-  const flags = { isUp, isDrained: false, isDecommissioning: false, featureLevelMax: 5 }
+  const flags = { isUp, isDrained: false, isDecommissioning: false, featureLevelMax: 6 }
   return { brokerId, ...flags, report: isUp ? report : null }
 }
 

@@ -98,8 +98,7 @@ export class TopicBinding {
     if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {
       const name = marker === null ? null : this.#topics.nameOf(marker.topicId)
       // A name that has a topic may be awaiting jobs itself. Two names that sent them directly would block each other.
-      const parks = topicId !== null && this.#topics.canParkJobs()
-      if (name !== null) await this.#moveTo(parks ? parkingName(marker!.topicId) : name)
+      if (name !== null) await this.#moveTo(topicId === null ? name : parkingName(marker!.topicId))
       await this.#removeAll()
       this.#topicId = null
       return
@@ -125,7 +124,7 @@ export class TopicBinding {
     const suspendedId = this.#topicId
     this.#topicId = undefined
     if (typeof suspendedId === 'string') {
-      if (this.#topics.canParkJobs()) await this.#moveTo(parkingName(suspendedId))
+      await this.#moveTo(parkingName(suspendedId))
       await this.#removeAll()
     }
     await this.#writeMarker(topicId)

@@ -36,8 +36,8 @@ export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
 
 export interface AddedJobs {
   readonly ids: readonly string[]
-  /** The indexes of the jobs that were dropped as duplicates. Absent if the coordinator has release 0.5.0. */
-  readonly duplicates?: readonly number[] | undefined
+  /** The indexes of the jobs that were dropped as duplicates. */
+  readonly duplicates: readonly number[]
   /** Whether any of the jobs is already due but has not been enqueued yet. */
   readonly isPending: boolean
 }
@@ -98,7 +98,7 @@ export class JobIntake {
    * @param requestId identifies the request across retries; empty if it has no id.
    */
   async add(jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
-    if (jobs.length === 0) return { ids: [], isPending: false }
+    if (jobs.length === 0) return { ids: [], duplicates: [], isPending: false }
     for (const job of jobs) assertStorable(this.#options.table.queue, job)
     const { promise, resolve, reject } = Promise.withResolvers<AddedJobs>()
     const markerId = requestId === '' ? null : requestMarkerId(requestId)

@@ -39,8 +39,7 @@ export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
       const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(jobMessage), requestId })
       v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer)
       const isRelative = jobs.map(({ delayMs }) => delayMs !== undefined)
-      // Without `readsPending`, a coordinator of release 0.5.0 responds with the ids alone.
-      return bufferOf(v1.ForwardedDelays.encode({ isRelative, readsPending: true }, writer).finish())
+      return bufferOf(v1.ForwardedDelays.encode({ isRelative }, writer).finish())
     },
     decode: (bytes) => {
       const { queue, jobs, requestId } = v1.DelayJobsRequest.decode(bytes)
@@ -53,9 +52,7 @@ export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
       return { queue, jobs: decoded, requestId }
     },
   },
-  response: jsonBody(
-    v.object({ ids: v.array(v.string()), duplicates: v.array(v.number()).optional(), isPending: v.boolean() }),
-  ),
+  response: jsonBody(v.object({ ids: v.array(v.string()), duplicates: v.array(v.number()), isPending: v.boolean() })),
 }
 
 const JOB_REF_CODEC: BodyCodec<JobRef> = protobufCodec(

@@ -146,7 +146,7 @@ export class JobSender {
     const nowMs = expiryTimeMs(clock)
     const due = added.filter(({ dueMs, value }) => dueMs <= nowMs && !value.isPut)
     const isNew = removed.every(({ value }) => value.isPut) && due.every(({ value }) => !isSchedule(value))
-    if (due.length === 0 || !isNew || topicId === null || !topicView.canCarryJobs()) return null
+    if (due.length === 0 || !isNew || topicId === null) return null
     const { partition, jobs } = nextBatch(
       due.sort((a, b) => a.dueMs - b.dueMs),
       topicView.layoutOf(table.queue),

@@ -7,7 +7,6 @@
 
 import * as v from '@badrap/valita'
 import { JOB_HEADERS } from '@stratalog/proto'
-import { allows } from '../../config/feature-levels.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
@@ -53,8 +52,8 @@ export async function releaseIds(
   { queue, groupId }: QueueName,
   content: JobContent | null,
 ): Promise<void> {
-  const { coordinators, image, clock } = context
-  if (!allows(image(), 'released-job-ids') || groupId !== queue || isDeadLetterQueue(queue)) return
+  const { coordinators, clock } = context
+  if (groupId !== queue || isDeadLetterQueue(queue)) return
   if (content === null) return void (await coordinators.send(queue, RELEASE_IDS, { queue, job: null }))
   const jobId = headerText(content.headers, JOB_HEADERS.putId)
   // Twice the window, for clock skew.
@@ -72,6 +71,5 @@ export async function reserveIds(
   const jobIds = jobs
     .filter((job) => (headerText(job.headers, JOB_HEADERS.onlyGroup) ?? queue) === queue)
     .flatMap((job) => headerText(job.headers, JOB_HEADERS.putId) ?? [])
-  if (jobIds.length > 0 && allows(context.image(), 'released-job-ids'))
-    await context.coordinators.send(queue, RESERVE_IDS, { queue, jobIds })
+  if (jobIds.length > 0) await context.coordinators.send(queue, RESERVE_IDS, { queue, jobIds })
 }

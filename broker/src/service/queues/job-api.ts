@@ -1,7 +1,6 @@
 /** Lists, finds and removes individual jobs of a queue. Any broker serves these requests. */
 
 import { ORIGINAL_ID_PREFIX } from '@stratalog/proto'
-import { allows } from '../../config/feature-levels.ts'
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { assertAtMost, invalidField } from '../invalid-field.ts'
@@ -54,11 +53,6 @@ export class JobApi {
 
   constructor(options: JobApiOptions) {
     this.#options = options
-  }
-
-  /** Whether every broker finds a dead letter, and a redriven job, by the id that the job had before. */
-  get keepsIds(): boolean {
-    return allows(this.#options.image(), 'original-job-ids')
   }
 
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, authorization errors and coordinator errors. */
@@ -116,7 +110,7 @@ export class JobApi {
     }
     await lookup.topic(name.queue)
     // A redriven job has left its position, but keeps it as its id.
-    const isOriginal = this.keepsIds && !isDeadLetterQueue(name.queue) && parseJobPosition(id) !== null
+    const isOriginal = !isDeadLetterQueue(name.queue) && parseJobPosition(id) !== null
     return { ...name, jobId: isOriginal ? ORIGINAL_ID_PREFIX + id : id }
   }
 

@@ -4,7 +4,6 @@
  */
 
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
-import { allows } from '../../config/feature-levels.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
 import { memoryShare } from '../../config/memory-limit.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
@@ -182,8 +181,7 @@ export class QueueHost {
       random: Math.random,
       isolation,
       truncation: this.#truncations.get(active)?.get(topicId),
-      rules: this.#rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
-      mayKeepSurplus: () => allows(this.#options.image(), 'surplus-jobs'),
+      rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       persistsDeliveryState: this.#options.persistsDeliveryState,
       writeDeadLetter: async (dead, content) => {
@@ -348,14 +346,8 @@ export class QueueHost {
       queue.close(new StratalogError('NOT_COORDINATOR', 'the isolation level has changed: retry the request'))
     }
     hosted.deliveryLimit = deliveryCountLimit
-    queue.applyConfig(this.#rulesOf(name, config, hosted.deliveryLimit), partitions.length)
+    queue.applyConfig(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
     return config
-  }
-
-  /** Fair order needs its feature level, which the controller cannot enforce for a default in a broker's file. */
-  #rulesOf(name: string, config: QueueConfig, deliveryLimit: number | null): QueueRules {
-    const isFair = config.queueOrder === 'fair' && allows(this.#options.image(), 'fair-queues')
-    return { ...rulesOf(name, config, deliveryLimit), perKey: isFair ? keyLimitsOf(config) : undefined }
   }
 
   async #closeIdle(): Promise<void> {
@@ -457,13 +449,11 @@ function keyLimitsOf({ queueKeyConcurrency, queueKeyRateMax: max, queueKeyRatePe
 }
 
 /** Derives a queue's rules from its configuration. A dead-letter queue has no dead letters of its own. */
-function rulesOf(
-  name: string,
-  { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig,
-  deliveryLimit: number | null,
-): QueueRules {
+function rulesOf(name: string, config: QueueConfig, deliveryLimit: number | null): QueueRules {
+  const { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities } = config
   const [isDeadLetterTopic, isKeyOrdered] = [isDeadLetterQueue(name), queueOrder === 'key']
   const ttlMs = isDeadLetterTopic || queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
   const attemptsMax = isDeadLetterTopic ? Number.POSITIVE_INFINITY : (deliveryLimit ?? queueAttemptsMax)
-  return { ...BACKOFF, attemptsMax, ttlMs, isKeyOrdered, hasPriorities: queuePriorities === 'yes' }
+  const perKey = queueOrder === 'fair' ? keyLimitsOf(config) : undefined
+  return { ...BACKOFF, attemptsMax, ttlMs, isKeyOrdered, hasPriorities: queuePriorities === 'yes', perKey }
 }

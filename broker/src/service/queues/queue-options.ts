@@ -20,8 +20,6 @@ export interface QueueOptions
   /** The group's pause state, rate limit and bindings. Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
-  /** See KeyWindows. Default: always. */
-  readonly mayKeepSurplus?: () => boolean
   /** Default: no limit. */
   readonly budgets?: JobBudgets
   /**

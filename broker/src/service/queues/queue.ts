@@ -106,7 +106,6 @@ export class Queue {
     const isNew = ledgers.every((ledger) => ledger.isNew)
     const dispatch = new JobDispatch({
       ...(!isNew && { formerDeliveryMs: clock.nowMs() - (clock.monotonicMs() - active.startMs) }),
-      mayKeepSurplus: options.mayKeepSurplus,
       budget: this.#budget,
       groupId,
       ledgers,

@@ -1,6 +1,5 @@
 /** The topic metadata that the coordinator of delayed jobs needs. This is the broker's local view, which may lag. */
 
-import { allows } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
@@ -18,10 +17,6 @@ export interface TopicView {
   topicIdOf(queue: string): string | null
   /** Null for a topic that is deleted. */
   nameOf(topicId: string): string | null
-  /** Whether every coordinator accepts the jobs of a deleted topic. */
-  canParkJobs(): boolean
-  /** Whether every coordinator reads a dispatch that carries its jobs. */
-  canCarryJobs(): boolean
   /** Whether the topic is deleted, but can be undeleted. */
   isRetained(topicId: string): boolean
   /** The topic must be known. */
@@ -37,8 +32,6 @@ export function topicViewOf({ image, lookup, controller, topicDefaults }: Servic
   return {
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
     nameOf: (topicId) => image().topicsById.get(topicId)?.name ?? null,
-    canParkJobs: () => allows(image(), 'parked-jobs'),
-    canCarryJobs: () => allows(image(), 'carried-jobs'),
     isRetained: (topicId) => image().retainedTopics.has(topicId),
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
     tryCatchUp: () => lookup.catchUp(),

@@ -49,7 +49,7 @@ const scanResultBody = headAndRecordsCodec(
     problem: v.object({ code: v.string(), message: v.string() }).nullable(),
     /** The full size of each match's value, which may be truncated in the record that is sent. */
     valueBytes: v.array(v.number().nullable()),
-    newerCounts: v.array(v.number()).optional(),
+    newerCounts: v.array(v.number()),
   }),
 )
 
@@ -85,7 +85,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
         matches: records.map((record, index) => ({
           record,
           valueBytes: valueBytes[index] ?? null,
-          newerCount: newerCounts?.[index],
+          newerCount: newerCounts[index]!,
         })),
       }
     },

@@ -17,8 +17,8 @@ import type { LogRecord } from '@stratalog/proto/records'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 
 export interface FoundRecord {
-  /** How many of its scan's records are newer. Release 0.5.0 does not tell. */
-  readonly newerCount?: number | undefined
+  /** How many of its scan's records are newer. Absent outside a scan. */
+  readonly newerCount?: number
   /** The record's value may be truncated. */
   readonly record: DecodedRecord
   /** The size of the whole value, or of its JSON if it was decoded; null if it is not truncated. */

@@ -27,7 +27,7 @@ class World {
       registeredAt: null,
       foundingId: null,
       version: '0',
-      featureLevelMax: 5,
+      featureLevelMax: 6,
     } as never)
     const total = new BrokerTraffic()
     const traffic = new PartitionTraffic(total)

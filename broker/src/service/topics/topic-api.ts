@@ -6,7 +6,6 @@ import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import { isCompacted } from '../../config/partition-config.ts'
 import {
   describeTopicConfig,
-  isKnownAt,
   normalizeTopicConfigs,
   resolveTopicConfig,
   type TopicConfigEntry,
@@ -319,9 +318,7 @@ export class TopicApi {
   async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {
     this.#broker.access.assert(context, 'describe-configs', 'topic', name)
     const { configs } = await this.#broker.lookup.topic(name)
-    return describeTopicConfig(configs, this.#broker.topicDefaults).filter((entry) =>
-      isKnownAt(this.#broker.image(), entry),
-    )
+    return describeTopicConfig(configs, this.#broker.topicDefaults)
   }
 
   async describe(context: RequestContext, filter: TopicFilter): Promise<TopicsDescription> {

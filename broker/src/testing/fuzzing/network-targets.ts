@@ -40,7 +40,7 @@ function sampleFrames(): Buffer[] {
     registeredAt: 5,
     foundingId: 'f',
     version: '0.1.0',
-    featureLevelMax: 5,
+    featureLevelMax: 6,
   }
   const messages: Message<Buffer>[] = [
     appendMessage(group, ROUTE, batches, { prev: 0, prevTerm: 0, term: 1 }),

@@ -88,7 +88,7 @@ function identityOf(brokerId: number, overrides: Partial<PeerIdentity> = {}): Pe
     registeredAt: null,
     foundingId: null,
     version: '0.1.0',
-    featureLevelMax: 5,
+    featureLevelMax: 6,
     ...overrides,
   }
 }

@@ -21,7 +21,7 @@ export function rawIdentity(brokerId: number, overrides: Partial<PeerIdentity> =
     registeredAt: null,
     foundingId: null,
     version: '0.1.0',
-    featureLevelMax: 5,
+    featureLevelMax: 6,
     ...overrides,
   }
 }

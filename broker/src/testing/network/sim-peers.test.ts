@@ -74,7 +74,7 @@ async function pair(seed = 1): Promise<Pair> {
       registeredAt: null,
       foundingId: null,
       version: '0.1.0',
-      featureLevelMax: 5,
+      featureLevelMax: 6,
     }))
   const ends = [create(1), create(2)] as const
   const listeners = [new RecordingPeerListener(), new RecordingPeerListener()] as const

@@ -120,18 +120,18 @@ test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async
   assert.equal(await queue.dead.count(), 0)
 })
 
-test('a queue refuses a cluster below feature level 5, and works as soon as it is raised', WITH_TIMEOUT, async () => {
+test('a queue refuses a cluster below feature level 6, and works as soon as it is raised', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
-  let featureLevel = 4
+  let featureLevel = 5
   intercept(client, QueuesService.createQueue, async (call) =>
     Object.assign((await call()) as object, { featureLevel }),
   )
   await using queue = createQueue<string>(client, 'gated')
   const calls = [() => queue.put('x', { attempts: 1 }), () => queue.take({ waitMs: 0 }), () => queue.resume()]
-  const message = 'queues require feature level 5; the cluster is at level 4'
+  const message = 'queues require feature level 6; the cluster is at level 5'
   for (const call of calls) {
     await assert.rejects(call(), { code: 'INVALID_REQUEST', message, hint: /stratalog cluster upgrade/ })
   }
-  featureLevel = 5
+  featureLevel = 6
   for (const call of calls) await call()
 })

@@ -7,8 +7,8 @@
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,42}[a-z0-9])?$" $name) }}
 {{- fail (printf "the name %s must be a DNS label of at most 44 characters that begins with a letter: set fullnameOverride" $name) }}
 {{- end }}
-{{- if regexMatch "^v?0\\.[1-4]\\." (toString .Values.image.tag) }}
-{{- fail "image.tag must be release 0.5.0 or later, because earlier ones do not support the feature level of the cluster" }}
+{{- if regexMatch "^v?0\\.[1-5]\\." (toString .Values.image.tag) }}
+{{- fail "image.tag must be release 0.6.0 or later, because earlier ones do not support the feature level of the cluster" }}
 {{- end }}
 {{- if and .Values.replicas (lt (int .Values.replicas) (int .Values.controllers)) }}
 {{- fail "replicas must be 0 or at least controllers: for a new cluster of one or two brokers, set controllers=1" }}

@@ -80,7 +80,7 @@ export class TopicConfigRestore {
 
   /**
    * Adjusts a topic that has its records: lowers `min.insync.replicas` with the replication factor, and sets
-   * `keys.moved` if the topic had grown below feature level 6, as `cluster upgrade` does.
+   * `keys.moved` if the topic had grown below feature level 6, as the level migration does.
    */
   async adjust({ name, saved }: PlannedTopic): Promise<void> {
     const { client, options, targets } = this.#run

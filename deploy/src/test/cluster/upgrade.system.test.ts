@@ -29,31 +29,31 @@ async function featureLevelOn({ bootstrap }: TestBroker): Promise<number> {
 test('a cluster has all features of its founding majority, and refuses an older latecomer', async (t) => {
   const start = await threeControllers(t)
   const founders = await Promise.all([start(0), start(1)])
-  assert.equal(await featureLevelOn(founders[0]), 6)
-  await assert.rejects(start(2, { featureLevelMax: 5 }), { message: /feature level 6/ })
-  assert.equal(await featureLevelOn(await start(2)), 6)
+  assert.equal(await featureLevelOn(founders[0]), 7)
+  await assert.rejects(start(2, { featureLevelMax: 6 }), { message: /feature level 7/ })
+  assert.equal(await featureLevelOn(await start(2)), 7)
 })
 
 test('the level is raised once every broker supports it, and is never lowered', async (t) => {
   const start = await threeControllers(t)
-  const release: { featureLevelMax?: number } = { featureLevelMax: 5 }
+  const release: { featureLevelMax?: number } = { featureLevelMax: 6 }
   const brokers = await Promise.all([0, 1, 2].map((index) => start(index, release)))
   const upgrade = (...args: string[]) =>
     runCommand(['cluster', 'upgrade', '--output', 'json', ...args], { bootstrap: brokers[0]!.bootstrap })
   delete release.featureLevelMax
   for (const broker of brokers.slice(0, 2)) await broker.restart()
-  const { code, message } = JSON.parse((await upgrade('--level', '6')).stderr).error
+  const { code, message } = JSON.parse((await upgrade('--level', '7')).stderr).error
   assert.equal(code, 'FEATURE_UPDATE_FAILED')
-  assert.match(message, /^feature level 6 cannot be enabled yet: broker 3 /)
+  assert.match(message, /^feature level 7 cannot be enabled yet: broker 3 /)
 
   await brokers[2]!.restart()
-  const change = { featureLevel: 6, previousFeatureLevel: 5 }
-  await until(async () => (await upgrade('--level', '6', '--dry-run')).status === 0, 'all brokers support the level')
+  const change = { featureLevel: 7, previousFeatureLevel: 6 }
+  await until(async () => (await upgrade('--level', '7', '--dry-run')).status === 0, 'all brokers support the level')
   assert.deepEqual(JSON.parse(String((await upgrade('--dry-run')).stdout)), { ...change, validateOnly: true })
   assert.deepEqual(JSON.parse(String((await upgrade()).stdout)), { ...change, validateOnly: false })
-  assert.match((await upgrade('--level', '5')).stderr, /a level is never lowered/)
+  assert.match((await upgrade('--level', '6')).stderr, /a level is never lowered/)
 
   await Promise.all(brokers.map((broker) => broker.stop()))
   await Promise.all(brokers.map((broker) => broker.restart()))
-  assert.deepEqual(await Promise.all(brokers.map(featureLevelOn)), [6, 6, 6])
+  assert.deepEqual(await Promise.all(brokers.map(featureLevelOn)), [7, 7, 7])
 })

@@ -147,7 +147,7 @@ test('invalid values are errors that name them', { skip }, () => {
     [{ replicaCount: 5 }, /replicaCount/],
     [{ podLabels: { 'app.kubernetes.io/name': 'x' } }, /podLabels/],
     [{ settings: { 'tls.client.certificates': 'required' } }, /probes/],
-    [{ image: { tag: '0.4.0' } }, /image\.tag must be release 0\.5\.0 or later/],
+    [{ image: { tag: '0.5.0' } }, /image\.tag must be release 0\.6\.0 or later/],
     [{ replicas: 1 }, /set controllers=1/],
     [{ controllers: 2 }, /controllers/],
     [{ controllers: 1 }, /need controllers=3/],

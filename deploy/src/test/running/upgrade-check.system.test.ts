@@ -44,8 +44,8 @@ test('the level of a new cluster of this release is accepted', async () => {
   assert.deepEqual(await check(UPGRADE, broker.bootstrap), { stdout: 'the upgrade is safe\n', stderr: '' })
 })
 
-test('a rolling update is refused below level 5', async () => {
-  await assert.rejects(checkAtLevel(UPGRADE, 4), /upgrade is refused: .* level 4.*\n.* -- stratalog cluster upgrade\n/)
+test('a rolling update is refused below level 6', async () => {
+  await assert.rejects(checkAtLevel(UPGRADE, 5), /upgrade is refused: .* level 5.*\n.* -- stratalog cluster upgrade\n/)
 })
 
 test('a change to a release that does not support the level is refused', async () => {

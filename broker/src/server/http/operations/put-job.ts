@@ -37,7 +37,7 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   if (!isImmediate || id !== '') {
     const times = { dueMs: queues.nowMs() + delayMs, delayMs, everyMs, cron, timeZone }
     const delayed = { ...job, ...times, jobId: id || null, priority: priorityLevel, unlessPut: isImmediate }
-    const { ids, duplicates = [] } = await queues.delay(call, queue, [delayed])
+    const { ids, duplicates } = await queues.delay(call, queue, [delayed])
     return { id: ids[0]!, ...(duplicates.length > 0 && { duplicate: true }), ...warningsField }
   }
   const { partition, priorityHeader } = jobPlacement(priorityLevel, byKey && job.key !== null)

@@ -41,7 +41,6 @@ import { recordAsJson } from './records/record-json.ts'
 /** Indexed by priority level. */
 const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
-type Services = HandlerOptions['services']
 type Outcome = JobResult['outcome']
 
 interface JobPath {
@@ -98,13 +97,13 @@ function workHandlers(options: HandlerOptions): Handlers<QueuesOperations> {
     takeJobs: async (call, { queue, group = '', count, waitMs, lockMs }) => {
       const { deliveries, warnings } = await queues.take(call, { queue, group, lockMs }, count, waitMs)
       return {
-        jobs: deliveries.map((job) => jobAsJson(services, queue, job)),
+        jobs: deliveries.map((job) => jobAsJson(queue, job)),
         ...(warnings.length > 0 && { warnings }),
       }
     },
     peekJobs: async (call, { queue, group = '', count }) => {
       const jobs = await whileAuthorized(call, queues.peek(call, queue, group, count))
-      return { jobs: jobs.map((job) => jobAsJson(services, queue, job)) }
+      return { jobs: jobs.map((job) => jobAsJson(queue, job)) }
     },
     purgeQueue: (call, { queue, group = '' }) => queues.purge(call, queue, group),
     endJob: (call, path) => submitOutcome(call, path, { kind: 'done' }),
@@ -219,31 +218,27 @@ function jobHandlers({ services }: HandlerOptions): Handlers<JobsOperations> {
   return {
     listJobs: async (call, { queue, group = '', state = null, count, pageToken }) => {
       const page = await jobs.list(call, { queue, group, state, count, pageToken })
-      return { jobs: page.jobs.map((job) => entryOf(services, queue, job)), nextPageToken: page.nextPageToken }
+      return { jobs: page.jobs.map((job) => entryOf(queue, job)), nextPageToken: page.nextPageToken }
     },
     getJob: async (call, { queue, group = '', id }) => {
-      const { job, delayed } = await jobs.get(call, { queue, group, id: refOf(services, queue, id) })
-      if (job !== null) return { job: entryOf(services, queue, job) }
+      const { job, delayed } = await jobs.get(call, { queue, group, id: refOf(queue, id) })
+      if (job !== null) return { job: entryOf(queue, job) }
       if (delayed !== null) return { delayed: delayedJobAsJson(delayed) }
       const hint = 'The job is finished, or has never existed. Dead letters are in the queue with the suffix `.dead`.'
       throw new StratalogError('RESOURCE_NOT_FOUND', `queue ${queue} has no unfinished job ${id}`, { hint })
     },
     removeJob: async (call, { queue, group = '', id }) => ({
-      removed: await jobs.remove(call, { queue, group, id: refOf(services, queue, id) }),
+      removed: await jobs.remove(call, { queue, group, id: refOf(queue, id) }),
     }),
   }
 }
 
-function refOf({ jobs }: Services, queue: string, id: string): string {
-  return jobs.keepsIds && queue.endsWith(DEAD_SUFFIX) ? deadLetterRef(id) : id
+function refOf(queue: string, id: string): string {
+  return queue.endsWith(DEAD_SUFFIX) ? deadLetterRef(id) : id
 }
 
-function entryOf(
-  services: Services,
-  queue: string,
-  { job, state, retryAtMs, progress, lastError }: JobStatus,
-): JobEntry {
-  const { job: _token, ...fields } = jobAsJson(services, queue, job)
+function entryOf(queue: string, { job, state, retryAtMs, progress, lastError }: JobStatus): JobEntry {
+  const { job: _token, ...fields } = jobAsJson(queue, job)
   return {
     ...fields,
     state,
@@ -265,7 +260,7 @@ function delayedJobHandlers({ services }: HandlerOptions): Handlers<DelayedOpera
     redriveJobs: async (call, { queue }, { ids, count = 0 }) => {
       if (ids?.length === 0)
         throw invalidField('ids', 'ids is empty: list the ids of dead letters, or omit it to select the oldest ones')
-      const refs = (ids ?? []).map((id) => refOf(services, queue + DEAD_SUFFIX, id))
+      const refs = (ids ?? []).map((id) => refOf(queue + DEAD_SUFFIX, id))
       return { redrivenCount: await services.redrives.redrive(call, { queue, ids: refs, count }) }
     },
   }
@@ -287,7 +282,7 @@ function delayedJobAsJson(job: DelayedJobStatus): DelayedJob {
 }
 
 /** Converts a delivered queue job to the JSON form of the HTTP API. */
-function jobAsJson({ jobs }: Services, queue: string, delivery: Delivery): Job {
+function jobAsJson(queue: string, delivery: Delivery): Job {
   const { partition, offset, attempt, epoch, content, lockedUntilMs, countedAttempts } = delivery
   const { timestampMs, key, value, headers } = content
   const record = recordAsJson(partition, { offset, timestamp: timestampMs, key, value, headers: [...headers] })
@@ -297,7 +292,7 @@ function jobAsJson({ jobs }: Services, queue: string, delivery: Delivery): Job {
   return {
     // `job` identifies this delivery, whereas `id` identifies the job across all its deliveries.
     job: `${partition}-${offset}-${attempt}-${epoch}`,
-    id: jobs.keepsIds ? jobIdOf(queue, position, headers) : position,
+    id: jobIdOf(queue, position, headers),
     position,
     ...(putId !== null && { putId: putId.toString() }),
     attempt: countedAttempts,

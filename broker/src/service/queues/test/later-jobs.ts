@@ -118,8 +118,6 @@ export class DelayedJobsFixture {
       topicView: {
         topicIdOf: (queue) => (queue === this.#name ? this.#knownTopicId : null),
         nameOf: (topicId) => (topicId === this.#knownTopicId ? this.#name : null),
-        canParkJobs: () => true,
-        canCarryJobs: () => true,
         isRetained: (topicId) => topicId === this.#retainedId,
         layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isKeyOrdered: false }),
         tryCatchUp: async () => this.refreshKnownTopicId(),
