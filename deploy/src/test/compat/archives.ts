@@ -6,7 +6,11 @@
  * - `stopped` or `killed`: with a finished replay (`replay`), since 0.2.0 a backup (`backup`), and since 0.3.0 a bucket
  *   (`bucket`). They lack the files of their tables, which name a fixed location;
  * - `moving`: the same data, still at its feature level, which 0.5.0 left during a move of orders-lz4-0;
+ * - `grown`: the same data, which 0.6.0 raised to level 5. It then added the compacted topics `grown`, `same` and
+ *   `chosen` (with another partitioner), partitions to the first, and their backup (`grown-backup`);
  * - `power-cut`: acknowledged records are only in the journals.
+ *
+ * Those of 0.6.0 continue `0.5.0-stopped` at level 6, with that level's features. The killed brokers left their journals.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'

@@ -33,11 +33,11 @@ for (const archive of readdirSync(ARCHIVES)) {
 
     await t.test('the data opens unchanged at both feature levels, and its replay can be resumed', () =>
       withCluster(directory.join('data'), flags, bucketSettings(directory), async (cli) => {
-        assert.equal(await cli.featureLevel(), 5)
+        assert.equal(await cli.featureLevel(), 6)
         await compare(cli, directory.join('expected'))
         if (archive.includes('moving')) await eventually(() => assertMoved(cli), 60_000)
         await eventually(() => cli.run(['cluster', 'upgrade']))
-        assert.equal(await cli.featureLevel(), 6)
+        assert.equal(await cli.featureLevel(), 7)
         await compare(cli, directory.join('expected'))
         if (!existsSync(directory.join('replay'))) return
         const out = ['--out', directory.join('replay'), '--format', 'ndjson']
@@ -48,12 +48,13 @@ for (const archive of readdirSync(ARCHIVES)) {
     if (!existsSync(directory.join('backup'))) return
     await t.test('the backup restores into an empty cluster', () =>
       withCluster(directory.join('restored'), flags, {}, async (cli) => {
-        await cli.run(['restore', directory.join('backup')])
-        // The `native` records were produced after the backup.
+        // The backups of earlier releases were made before the `native` records and the tiered topics existed.
+        const hasAll = archive.startsWith('0.6.0')
+        await cli.run(['restore', directory.join('backup'), ...(hasAll ? ['--no-remote-storage'] : [])])
         const ledger = linesOf(readFileSync(directory.join('expected', 'ledger.txt'), 'utf8'))
         assert.deepEqual(
           await cli.consume('ledger', '%o %v'),
-          ledger.filter((line) => !line.includes('native')),
+          ledger.filter((line) => hasAll || !line.includes('native')),
         )
       }),
     )

@@ -1,4 +1,4 @@
-/** The migration of an earlier release's cluster to feature level 5, when it is interrupted or blocked. */
+/** The migration of an earlier release's cluster to feature level 6, also when it is interrupted or blocked. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { test } from 'node:test'
@@ -6,6 +6,7 @@ import { type TemporaryDirectory, until } from '@stratalog/test-support'
 import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { bucketSettings, clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
+import { topicsWithMovedKeys } from './observations.ts'
 
 const IDS = [1, 2, 3]
 const TIMEOUT_MS = 120_000
@@ -35,7 +36,7 @@ async function readyCli(cluster: ProcessCluster): Promise<Cli> {
   return new Cli(cluster.bootstrap)
 }
 
-for (const archive of ['0.1.0-killed', '0.2.0-moving', '0.3.0-killed', '0.4.0-moving']) {
+for (const archive of ['0.1.0-killed', '0.2.0-moving', '0.3.0-killed', '0.4.0-moving', '0.5.0-killed']) {
   test(`${archive}: all brokers are killed while the level is raised`, async () => {
     using directory = await extractArchive(`${archive}.tar.br`)
     await using cluster = await planArchived(directory)
@@ -45,7 +46,7 @@ for (const archive of ['0.1.0-killed', '0.2.0-moving', '0.3.0-killed', '0.4.0-mo
     await Promise.all(kills.map((kill) => kill()))
     await cluster.deployAll()
     const cli = await readyCli(cluster)
-    assert.equal(await cli.featureLevel(), 5)
+    assert.equal(await cli.featureLevel(), 6)
     await compare(cli, directory.join('expected'))
   })
 }
@@ -69,6 +70,28 @@ test('the level is not raised until the topic defaults agree', async () => {
   assert.ok(IDS.every((id) => !logOf(cluster, id).includes('raising the feature level')))
   await Promise.all([agreeing, cluster.deploy(3)])
   const cli = await readyCli(cluster)
-  assert.equal(await cli.featureLevel(), 5)
+  assert.equal(await cli.featureLevel(), 6)
   await compare(cli, directory.join('expected'))
+})
+
+function markedTopics(cli: Cli): Promise<string[]> {
+  return topicsWithMovedKeys(cli, ['grown', 'same', 'chosen'])
+}
+
+test('from level 5, a majority migrates without comparing topic defaults, and marks the grown topics', async () => {
+  using directory = await extractArchive('0.1.0-grown.tar.br')
+  await using cluster = await planArchived(directory)
+  await Promise.all([cluster.deploy(1), cluster.deploy(2, { settings: { 'topic.defaults.segment.ms': '86400000' } })])
+  assert.ok([1, 2].every((id) => !logOf(cluster, id).includes('topic defaults of broker')))
+  await cluster.deploy(3)
+  assert.deepEqual(await markedTopics(await readyCli(cluster)), ['grown'])
+})
+
+test('a restore marks the topics that had grown below level 6', async () => {
+  using directory = await extractArchive('0.1.0-grown.tar.br')
+  await using cluster = await ProcessCluster.plan({ nodeFlags: clockFlags(directory) })
+  await cluster.deployAll()
+  const cli = await readyCli(cluster)
+  await cli.run(['restore', directory.join('grown-backup')])
+  assert.deepEqual(await markedTopics(cli), ['grown'])
 })

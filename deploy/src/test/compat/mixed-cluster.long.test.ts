@@ -81,7 +81,7 @@ before(async () => {
 after(() => checkout[Symbol.dispose]())
 
 test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier feature level`, { skip }, async () => {
-  using directory = await extractArchive('0.2.0-stopped.tar.br')
+  using directory = await extractArchive('0.1.0-grown.tar.br')
   await using cluster = await ProcessCluster.plan({
     directory: directory.join('data'),
     nodeFlags: clockFlags(directory),
@@ -89,7 +89,7 @@ test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier featu
   await cluster.deployAll({ release: previous })
   const cli = new Cli(cluster.bootstrap)
   await cli.awaitHealthy()
-  await assert.rejects(cluster.deploy(3), /feature level 2, .* run `stratalog cluster upgrade` first/)
+  await assert.rejects(cluster.deploy(3), /feature level 5, .* run `stratalog cluster upgrade` first/)
   await cluster.deploy(3, { release: previous })
   const newcomer = {
     brokerId: 4,

@@ -62,6 +62,17 @@ export const OBSERVATIONS: ReadonlyMap<string, Observation> = new Map<string, Ob
   ['keys.txt', keys],
   // Since 0.5.0:
   ['journaled.txt', (cli) => cli.consume('journaled', '%p@%o %k %v')],
+  // Since 0.6.0:
+  ['tenants-counts.txt', (cli) => jobCounts(cli, 'tenants')],
+  ['tenants-jobs.txt', (cli) => listFields(cli, ['queue', 'peek', 'tenants', '--count', '5'], ['id', 'value'])],
+  ['tenants-dead.txt', (cli) => cli.consume('tenants.dead', '%v')],
+  ['totals-state.txt', async (cli) => [...(await lastRecords(cli, 'totals.state')).values()]],
+  ['totals.json', (cli) => committedOffsets(cli, 'totals')],
+  [
+    'tenants-configs.json',
+    async (cli) => (await cli.json<Topic[]>('topic', 'describe', 'tenants', 'sales')).map(({ configs }) => configs),
+  ],
+  ['moved-keys.txt', (cli) => topicsWithMovedKeys(cli, ['sales', 'widened'])],
 ])
 
 function pick(row: Row, fields: readonly string[]): unknown[] {
@@ -72,9 +83,14 @@ async function listFields(cli: Cli, args: readonly string[], fields: readonly st
   return (await cli.json<Row[]>(...args)).map((row) => JSON.stringify(pick(row, fields)))
 }
 
-/** The last record of each key. Compaction may remove the others at any time, and also the tombstone of `user-7`. */
+/** The last record of each key. Compaction may remove the others at any time. */
+async function lastRecords(cli: Cli, topic: string): Promise<Map<string | undefined, string>> {
+  return new Map((await cli.consume(topic, '%k %o %v')).map((line) => [line.split(' ')[0], line]))
+}
+
+/** Compaction may also remove the tombstone of `user-7`. */
 async function latestRecords(cli: Cli): Promise<string[]> {
-  const lastByKey = new Map((await cli.consume('latest', '%k %o %v')).map((line) => [line.split(' ')[0], line]))
+  const lastByKey = await lastRecords(cli, 'latest')
   lastByKey.delete('user-7')
   return [...lastByKey.values()]
 }
@@ -90,6 +106,11 @@ async function topics(cli: Cli): Promise<unknown[]> {
       configs,
       partitions.map((partition) => pick(partition, ['partition', 'logStartOffset', 'visibleEnd'])),
     ])
+}
+
+export async function topicsWithMovedKeys(cli: Cli, names: readonly string[]): Promise<string[]> {
+  const descriptions = await Promise.all(names.map((name) => cli.run(['topic', 'describe', name])))
+  return names.filter((_, index) => /keys\.moved +true/.test(descriptions[index]!))
 }
 
 async function committedOffsets(cli: Cli, group: string): Promise<unknown[][]> {

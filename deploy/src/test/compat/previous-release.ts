@@ -7,7 +7,7 @@ import { missingTool } from '@stratalog/test-support'
 import type { Release } from '../cluster/process-cluster.ts'
 import { ROOT } from '../docs/examples.ts'
 
-export const PREVIOUS = { version: '0.5.0', commit: '183662ef' }
+export const PREVIOUS = { version: '0.6.0', commit: '4f35acd01' }
 
 /** The reason to skip a test that needs the previous release; false if it can be built. */
 export function missingPreviousRelease(): string | false {

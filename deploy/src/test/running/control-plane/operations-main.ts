@@ -14,7 +14,7 @@ import { Release } from './release.ts'
 
 export interface Setup {
   readonly directory: string
-  /** By name, such as `stratalog:0.5.0`. */
+  /** By name, such as `stratalog:0.6.0`. */
   readonly images: Readonly<Record<string, Image>>
   readonly previousChart: string
 }

@@ -14,7 +14,7 @@ import type { Setup } from './operations-main.ts'
 
 const CHECKOUT = fileURLToPath(new URL('../../../../..', import.meta.url))
 const MAIN = fileURLToPath(new URL('operations-main.ts', import.meta.url))
-const PREVIOUS = { image: 'stratalog:0.5.0', commit: '183662ef' }
+const PREVIOUS = { image: 'stratalog:0.6.0', commit: '4f35acd01' }
 const skip = sandboxSkipReason() ?? toolSkipReason('helm', 'openssl', 'buildah', 'debootstrap', 'micromamba')
 
 const previous = new TemporaryDirectory()

@@ -1,4 +1,4 @@
-// A service that uses only what the manual of release 0.5.0 shows. It must run unchanged.
+// A service that uses only what the manual of release 0.6.0 shows. It must run unchanged.
 // usage: node FILE HOST:PORT   (run from a directory where the packages resolve)
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
