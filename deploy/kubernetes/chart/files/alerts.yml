@@ -156,6 +156,16 @@ groups:
 
   - name: stratalog-host
     rules:
+      - alert: StratalogDiskFault
+        # The kind changes while a disk flaps, which must not restart the wait.
+        expr: max without (kind) (stratalog_disk_fault) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} at {{ $labels.directory }} has a fault"
+          description: It hangs, fails or is much slower than those of the other brokers. The broker has given up its leaderships where it can.
+          runbook: docs/runbook.md#stratalogdiskfault
+
       - alert: StratalogDiskFull
         expr: stratalog_disk_free_bytes < stratalog_disk_reserve_bytes
         for: 1m
