@@ -32,11 +32,16 @@ function run(command: string, args: readonly string[], cwd: string): Promise<voi
   })
 }
 
+/** Asks every broker, because only the active controller reports some metrics. */
+async function httpNamesOfCluster(): Promise<string[]> {
+  return (await Promise.all(cluster.brokers.map((broker) => httpNames(broker.address)))).flat()
+}
+
 const SURFACES: readonly (readonly [what: string, file: string, read: () => Promise<string[]>])[] = [
   ['subcommand and flag', 'command.txt', async () => commandNames()],
   ['setting', 'settings.txt', () => settingNames(new Cli(address))],
   ['export', 'library.txt', exportNames],
-  ['HTTP route and metric', 'http.txt', () => httpNames(address)],
+  ['HTTP route and metric', 'http.txt', httpNamesOfCluster],
 ]
 
 for (const [what, file, read] of SURFACES) {
