@@ -193,8 +193,14 @@ tests:
   - name: "a disk that hangs and recovers in turns"
     interval: 30s
     input_series:
-      - { series: 'stratalog_disk_fault{job="stratalog", instance="a", directory="/data", kind="hung"}', values: 1 stale 1 stale 1 }
-      - { series: 'stratalog_disk_fault{job="stratalog", instance="a", directory="/data", kind="recovering"}', values: _ 1 stale 1 stale }
+      - {
+          series: 'stratalog_disk_fault{job="stratalog", instance="a", directory="/data", kind="hung"}',
+          values: 1 stale 1 stale 1,
+        }
+      - {
+          series: 'stratalog_disk_fault{job="stratalog", instance="a", directory="/data", kind="recovering"}',
+          values: _ 1 stale 1 stale,
+        }
     promql_expr_test:
       - expr: count by (alertname, directory) (ALERTS{alertstate="firing"})
         eval_time: 2m

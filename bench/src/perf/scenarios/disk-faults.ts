@@ -129,7 +129,9 @@ class DiskFaultTurn {
     let longestMs = 0
     while (performance.now() < endMs) {
       const startMs = performance.now()
-      const [result] = await this.#parts.client.admin.commitOffsets(groupId, [{ topic: TOPIC, partition: 0, offset: 0 }])
+      const [result] = await this.#parts.client.admin.commitOffsets(groupId, [
+        { topic: TOPIC, partition: 0, offset: 0 },
+      ])
       if (result?.error) throw result.error
       longestMs = Math.max(longestMs, performance.now() - startMs)
       await sleep(COMMIT_PAUSE_MS)

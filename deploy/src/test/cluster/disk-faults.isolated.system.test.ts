@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { HANG_MS, KafkaWireClient, requestHttp, SyncDelays, WireClient } from '@stratalog/broker/testing'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { Metadata } from '@stratalog/kafka'
-import { HealthService } from '@stratalog/proto'
 import { createProducer } from '@stratalog/producer'
+import { HealthService } from '@stratalog/proto'
 import { eventually, missingTool, TemporaryDirectory } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { runCommand } from '../run-command.ts'
@@ -28,7 +28,9 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   const write = async (bootstrap: string): Promise<void> => {
     await using own = createClient({ bootstrap, logger: SILENT_LOGGER })
     await using producer = createProducer(own)
-    const results = await Promise.all(PARTITIONS.map((partition) => producer.send({ topic: 'orders', partition, value: 'v' })))
+    const results = await Promise.all(
+      PARTITIONS.map((partition) => producer.send({ topic: 'orders', partition, value: 'v' })),
+    )
     assert.deepEqual(new Set(results.map(({ durability }) => durability)), new Set(['fsynced']))
     for (const groupId of GROUPS) {
       const [result] = await own.admin.commitOffsets(groupId, [{ topic: 'orders', partition: 0, offset: 0 }])
@@ -73,7 +75,11 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   using grpc = new WireClient(address)
   assert.equal((await grpc.call(HealthService.check, {})).status, NOT_SERVING)
   assert.equal((await requestHttp(otherAddress, '/readyz')).status, 200)
-  assert.ok((await requestHttp(address, '/metrics')).text.includes(`stratalog_disk_fault{directory="${dataDir}",kind="hung"} 1`))
+  assert.ok(
+    (await requestHttp(address, '/metrics')).text.includes(
+      `stratalog_disk_fault{directory="${dataDir}",kind="hung"} 1`,
+    ),
+  )
   await succeeds(`broker drain ${brokerId}`)
   await succeeds(`broker undrain ${brokerId}`)
 
