@@ -24,6 +24,7 @@ test('a request to the wrong broker gets the id and address of the leader', () =
     'LEADER_NOT_AVAILABLE',
     'PARTITION_DAMAGED',
     'SHUTTING_DOWN',
+    'DISK_FULL',
   ] as const) {
     const error = errorFor(code, ELSEWHERE)
     assert.equal(error.code, 'NOT_LEADER_OR_FOLLOWER')
@@ -49,4 +50,5 @@ test('corruption of the only replica, and errors unrelated to leadership, are re
   assert.equal(errorFor('PARTITION_DAMAGED', NOBODY, 1).code, 'PARTITION_DAMAGED')
   assert.equal(errorFor('MESSAGE_TOO_LARGE', ELSEWHERE).code, 'MESSAGE_TOO_LARGE')
   assert.equal(errorFor('SHUTTING_DOWN', NOBODY).code, 'SHUTTING_DOWN')
+  assert.equal(errorFor('DISK_FULL', { leaderId: 1, leaderEpoch: 7 }).code, 'DISK_FULL')
 })

@@ -1,8 +1,8 @@
 /**
  * Adds the leader's id and address to an error response for a partition that another broker leads.
  *
- * If this broker's replica has failed and the partition has other replicas, clients are redirected to the leader. While
- * there is no leader, they get a retriable error.
+ * If this broker's replica has failed or cannot be written, and the partition has other replicas, clients are redirected
+ * to the leader. While there is no leader, they get a retriable error.
  */
 import { type ErrorName, type LeaderHint, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -24,6 +24,8 @@ export const LEADERSHIP_ERRORS: ReadonlySet<ErrorName> = new Set([
 export const LEADERLESS_ERRORS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP_ERRORS, 'BROKER_NOT_AVAILABLE'])
 /** Errors that mean that this broker's replica has failed. */
 const REPLICA_FAILURES: ReadonlySet<ErrorName> = new Set(['PARTITION_DAMAGED', 'STORAGE_ERROR'] as const)
+/** Errors that concern only this broker. They are the best explanation until another broker leads. */
+const TEMPORARY_REFUSALS: ReadonlySet<ErrorName> = new Set(['SHUTTING_DOWN', 'DISK_FULL'] as const)
 
 export class LeaderErrors {
   readonly #options: LeaderErrorsOptions
@@ -37,7 +39,8 @@ export class LeaderErrors {
     const { topic, partition } = error
     if (topic === null || partition === null) return error
     const hasReplicaFailed = REPLICA_FAILURES.has(error.code)
-    if (!hasReplicaFailed && !LEADERSHIP_ERRORS.has(error.code) && error.code !== 'SHUTTING_DOWN') return error
+    const isTemporary = TEMPORARY_REFUSALS.has(error.code)
+    if (!hasReplicaFailed && !LEADERSHIP_ERRORS.has(error.code) && !isTemporary) return error
     const { image, brokerId, cluster } = this.#options
     const topicImage = image().topicsByName.get(topic)
     const assignment = topicImage?.partitions[partition]
@@ -49,7 +52,7 @@ export class LeaderErrors {
       const text = `broker ${brokerId} does not lead ${name}; broker ${leaderId} does, since leader epoch ${leaderEpoch}`
       return toLeadershipError('NOT_LEADER_OR_FOLLOWER', text, error, { leaderId, leaderEpoch, host, port })
     }
-    if (error.code === 'SHUTTING_DOWN' || (hasReplicaFailed && assignment.replicas.length === 1)) return error
+    if (isTemporary || (hasReplicaFailed && assignment.replicas.length === 1)) return error
     const reason = hasReplicaFailed ? `: the replica on broker ${brokerId} has failed (${error.code})` : ''
     const noLeader = { leaderId: null, leaderEpoch, host: null, port: null }
     return toLeadershipError('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, noLeader)
