@@ -8,6 +8,9 @@ const HANGS = Number.POSITIVE_INFINITY
 interface Disk {
   syncMs: number
   error: string | null
+  readError: string | null
+  /** The age of the oldest read. */
+  readMs: number
   isFull: boolean
   /** The age of an operation of a log, which is in flight all the time if the disk is slow. */
   operationMs: number
@@ -25,7 +28,16 @@ class Brokers {
   readonly oldIds = new Set<number>()
 
   constructor(...syncsMs: readonly number[]) {
-    const healthy = { error: null, isFull: false, operationMs: 0, hasStuckFile: false, probeMs: null, probeCount: 0 }
+    const healthy = {
+      error: null,
+      readError: null,
+      readMs: 0,
+      isFull: false,
+      operationMs: 0,
+      hasStuckFile: false,
+      probeMs: null,
+      probeCount: 0,
+    }
     this.disks = syncsMs.map((syncMs) => ({ ...healthy, syncMs, assessment: new DiskAssessment() }))
   }
 
@@ -46,7 +58,13 @@ class Brokers {
     const disk = this.disks[id]!
     const { assessment, syncMs, error } = disk
     disk.operationMs = disk.operationMs < syncMs || disk.hasStuckFile ? disk.operationMs + DISK_TICK_MS : 0
-    const activity = { oldestTicks: disk.operationMs / DISK_TICK_MS, hasFailed: error !== null, spaceError: null }
+    const activity = {
+      oldestTicks: disk.operationMs / DISK_TICK_MS,
+      oldestReadTicks: disk.readMs / DISK_TICK_MS,
+      hasFailed: error !== null,
+      spaceError: null,
+      readError: disk.readError,
+    }
     const { startsProbe, asksPeers } = assessment.tick(activity, disk.isFull)
     if (startsProbe) disk.probeCount++
     disk.probeMs = startsProbe ? 0 : disk.probeMs === null ? null : disk.probeMs + DISK_TICK_MS
@@ -61,6 +79,20 @@ class Brokers {
     }
   }
 }
+
+test('a disk whose reads keep failing, or hang, gives up its leaderships and still counts as a voter', () => {
+  const brokers = new Brokers(1, 1, 1)
+  const disk = brokers.disks[0]!
+  disk.readError = 'EIO'
+  assert.deepEqual(brokers.run(500), [null, null, null])
+  assert.deepEqual(brokers.run(1500), ['unreadable', null, null])
+  assert.deepEqual([disk.assessment.condition, brokers.successorsOf(0)], ['poor', [1, 2]])
+  disk.readError = null
+  disk.readMs = 9000
+  assert.deepEqual(brokers.run(13_000), [null, null, null])
+  disk.readMs = 10_000
+  assert.deepEqual(brokers.run(100), ['unreadable', null, null])
+})
 
 test('healthy disks are never probed', () => {
   const brokers = new Brokers(1, 20, 90)

@@ -11,7 +11,7 @@
 import type { DiskCondition } from '../replication/raft-group-types.ts'
 import type { DiskActivity } from '../storage/disk-watch.ts'
 
-export const DISK_FAULT_KINDS = ['slow', 'hung', 'failing', 'recovering'] as const
+export const DISK_FAULT_KINDS = ['slow', 'hung', 'failing', 'unreadable', 'recovering'] as const
 
 export interface DiskFault {
   /** `recovering` follows the other kinds, until the disk has worked for {@link RECOVERY_MS}. */
@@ -59,6 +59,13 @@ export interface DiskChecks {
   readonly asksPeers: boolean
 }
 
+/** Errors with gaps of at most {@link ERROR_GAP_MS}. */
+interface ErrorRun {
+  sinceMs: number
+  readonly lastMs: number
+  readonly message: string
+}
+
 export class DiskAssessment {
   #nowMs = 0
   #fault: DiskFault | null = null
@@ -71,7 +78,9 @@ export class DiskAssessment {
   /** The durations of the latest probes since probing began. */
   #probesMs: number[] = []
   #oldestOperationMs = 0
-  #errors: { sinceMs: number; readonly lastMs: number; readonly message: string } | null = null
+  #oldestReadMs = 0
+  #errors: ErrorRun | null = null
+  #readErrors: ErrorRun | null = null
   readonly #readings = new Map<number, DiskReading & { readonly atMs: number }>()
   /** The last notice of each peer that has a fault. */
   readonly #peerFaults = new Map<number, { readonly condition: DiskCondition; readonly atMs: number }>()
@@ -92,10 +101,12 @@ export class DiskAssessment {
   }
 
   /** @param isFull whether the file system reports too little space, which explains errors and is handled elsewhere. */
-  tick({ oldestTicks, hasFailed, spaceError }: DiskActivity, isFull: boolean): DiskChecks {
+  tick({ oldestTicks, oldestReadTicks, hasFailed, spaceError, readError }: DiskActivity, isFull: boolean): DiskChecks {
     this.#nowMs += DISK_TICK_MS
     const nowMs = this.#nowMs
     this.#oldestOperationMs = oldestTicks * DISK_TICK_MS
+    this.#oldestReadMs = oldestReadTicks * DISK_TICK_MS
+    if (readError !== null) this.#readErrors = withError(this.#readErrors, readError, nowMs)
     // Another error may concern only one file, so it counts once a probe meets it.
     if (spaceError !== null) this.#onError(spaceError)
     this.#expire()
@@ -174,19 +185,20 @@ export class DiskAssessment {
   }
 
   #onError(message: string): void {
-    this.#errors = { sinceMs: this.#errors?.sinceMs ?? this.#nowMs, lastMs: this.#nowMs, message }
+    this.#errors = withError(this.#errors, message, this.#nowMs)
   }
 
   #expire(): void {
     const validFromMs = this.#nowMs - REPORT_VALID_MS
-    if (this.#errors !== null && this.#nowMs - this.#errors.lastMs > ERROR_GAP_MS) this.#errors = null
+    this.#errors = unlessEnded(this.#errors, this.#nowMs)
+    this.#readErrors = unlessEnded(this.#readErrors, this.#nowMs)
     for (const reports of [this.#readings, this.#peerFaults])
       for (const [brokerId, { atMs }] of reports) if (atMs < validFromMs) reports.delete(brokerId)
   }
 
   #updateFault(): void {
     const hadFault = this.#fault !== null
-    const current = this.#currentFault()
+    const current = this.#writeFault() ?? this.#readFault()
     if (current !== null) this.#faultSeenMs = this.#nowMs
     const isRecovering = hadFault && this.#nowMs - this.#faultSeenMs < RECOVERY_MS
     this.#fault = current ?? (isRecovering ? RECOVERING : null)
@@ -194,10 +206,16 @@ export class DiskAssessment {
     if (hadFault !== (this.#fault !== null)) this.#nextRequestMs = 0
   }
 
-  #currentFault(): DiskFault | null {
-    const errors = this.#errors
-    if (errors !== null && errors.lastMs - errors.sinceMs >= FAILING_MS)
-      return { kind: 'failing', detail: `writes fail with ${errors.message}` }
+  /** No probe can confirm it, because a block that was just written is read from the page cache. */
+  #readFault(): DiskFault | null {
+    if (isLasting(this.#readErrors))
+      return { kind: 'unreadable', detail: `reads fail with ${this.#readErrors.message}` }
+    if (this.#oldestReadMs < HUNG_MS) return null
+    return { kind: 'unreadable', detail: `a read has not completed for ${Math.floor(this.#oldestReadMs / 1000)} s` }
+  }
+
+  #writeFault(): DiskFault | null {
+    if (isLasting(this.#errors)) return { kind: 'failing', detail: `writes fail with ${this.#errors.message}` }
     const latencyMs = this.#latencyMs
     if (latencyMs < SLOW_MS) return null
     const readings = [...this.#readings.values()]
@@ -207,6 +225,18 @@ export class DiskAssessment {
       return { kind: 'hung', detail: `a write or sync has not completed for ${Math.floor(this.#stalledMs / 1000)} s` }
     return { kind: 'slow', detail: `a sync takes about ${latencyMs} ms, much longer than on the other brokers` }
   }
+}
+
+function withError(run: ErrorRun | null, message: string, nowMs: number): ErrorRun {
+  return { sinceMs: run?.sinceMs ?? nowMs, lastMs: nowMs, message }
+}
+
+function unlessEnded(run: ErrorRun | null, nowMs: number): ErrorRun | null {
+  return run !== null && nowMs - run.lastMs <= ERROR_GAP_MS ? run : null
+}
+
+function isLasting(run: ErrorRun | null): run is ErrorRun {
+  return run !== null && run.lastMs - run.sinceMs >= FAILING_MS
 }
 
 const RECOVERING: DiskFault = {

@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { DiskWatch, watchedFileSystem } from './disk-watch.ts'
 
-const IDLE = { oldestTicks: 0, hasFailed: false, spaceError: null }
+const IDLE = { oldestTicks: 0, oldestReadTicks: 0, hasFailed: false, spaceError: null, readError: null }
 
 async function openWatched() {
   const [disk, watch] = [new FakeFileSystem(), new DiskWatch()]
@@ -32,6 +32,17 @@ test('the sync of a very large write may take any time', async () => {
   disk.holdSyncs()
   void file.datasync()
   await turn()
+  assert.deepEqual(watch.tick(), IDLE)
+})
+
+test('reads are tracked apart from writes', async () => {
+  const watch = new DiskWatch()
+  const { promise, reject } = Promise.withResolvers<number>()
+  const read = watch.watchRead(promise)
+  assert.deepEqual(watch.tick(), { ...IDLE, oldestReadTicks: 1 })
+  reject(Object.assign(new Error('EIO: read'), { code: 'EIO' }))
+  await assert.rejects(read)
+  assert.deepEqual(watch.tick(), { ...IDLE, readError: 'EIO: read' })
   assert.deepEqual(watch.tick(), IDLE)
 })
 

@@ -1,5 +1,5 @@
 /**
- * Tracks the writes and syncs that wait for a disk, and those that fail.
+ * Tracks the operations that wait for a disk, and those that fail.
  *
  * Their ages are counted in ticks. A stalled event loop delays the ticks as much as the completions, so it does not
  * look like a slow disk, and no operation has to read the clock.
@@ -9,12 +9,15 @@ import { type DiskSpace, type FileHandle, type FileSystem, fileErrorCode, shorta
 
 /** What has happened up to a tick. */
 export interface DiskActivity {
-  /** The ticks for which the oldest operation has been in flight; 0 if there is none. */
+  /** The ticks for which the oldest operation other than a read has been in flight; 0 if there is none. */
   readonly oldestTicks: number
+  readonly oldestReadTicks: number
   /** Whether an operation has failed since the previous tick, other than for a missing file. */
   readonly hasFailed: boolean
   /** The message of such an error if it was for lack of space; otherwise null. */
   readonly spaceError: string | null
+  /** The message of a read that has failed with EIO since the previous tick; otherwise null. */
+  readonly readError: string | null
 }
 
 /** The operations that began between two ticks. */
@@ -26,25 +29,54 @@ interface Cohort {
 /** A sync of more, such as that of a compacted segment, may take long on a healthy disk. */
 const WATCHED_SYNC_BYTES_MAX = 32 * 1024 * 1024
 
-export class DiskWatch {
+class InFlightOperations {
+  readonly #onError: (error: unknown) => void
   #current: Cohort = { tick: 0, inFlightCount: 0 }
   /** Oldest first. */
   #earlier: Cohort[] = []
-  #hasFailed = false
-  #spaceError: string | null = null
 
-  /** Tracks the operation until it settles, and returns it. */
-  watch<T>(operation: Promise<T>): Promise<T> {
+  constructor(onError: (error: unknown) => void) {
+    this.#onError = onError
+  }
+
+  add<T>(operation: Promise<T>): Promise<T> {
     const cohort = this.#current
     cohort.inFlightCount++
     operation.then(
       () => cohort.inFlightCount--,
       (error: unknown) => {
         cohort.inFlightCount--
-        this.onError(error)
+        this.#onError(error)
       },
     )
     return operation
+  }
+
+  /** Returns the age of the oldest operation. */
+  tick(): number {
+    const tick = this.#current.tick + 1
+    this.#earlier = [...this.#earlier, this.#current].filter(({ inFlightCount }) => inFlightCount > 0)
+    this.#current = { tick, inFlightCount: 0 }
+    return tick - (this.#earlier[0]?.tick ?? tick)
+  }
+}
+
+export class DiskWatch {
+  readonly #changes = new InFlightOperations((error) => this.onError(error))
+  readonly #reads = new InFlightOperations((error) => {
+    if (fileErrorCode(error) === 'EIO') this.#readError = messageOf(error)
+  })
+  #hasFailed = false
+  #spaceError: string | null = null
+  #readError: string | null = null
+
+  /** Tracks the operation until it settles, and returns it. */
+  watch<T>(operation: Promise<T>): Promise<T> {
+    return this.#changes.add(operation)
+  }
+
+  watchRead<T>(read: Promise<T>): Promise<T> {
+    return this.#reads.add(read)
   }
 
   onError(error: unknown): void {
@@ -53,18 +85,21 @@ export class DiskWatch {
   }
 
   tick(): DiskActivity {
-    const tick = this.#current.tick + 1
-    this.#earlier = [...this.#earlier, this.#current].filter(({ inFlightCount }) => inFlightCount > 0)
-    this.#current = { tick, inFlightCount: 0 }
-    const oldestTicks = tick - (this.#earlier[0]?.tick ?? tick)
-    const activity = { oldestTicks, hasFailed: this.#hasFailed, spaceError: this.#spaceError }
+    const activity = {
+      oldestTicks: this.#changes.tick(),
+      oldestReadTicks: this.#reads.tick(),
+      hasFailed: this.#hasFailed,
+      spaceError: this.#spaceError,
+      readError: this.#readError,
+    }
     this.#hasFailed = false
     this.#spaceError = null
+    this.#readError = null
     return activity
   }
 }
 
-/** Returns a file system whose writes and syncs `disk` tracks. Removals may take long, and nothing waits for them. */
+/** Returns a file system whose reads, writes and syncs `disk` tracks. Removals may take long, and nothing waits for them. */
 export function watchedFileSystem(fileSystem: FileSystem, disk: DiskWatch): FileSystem {
   return {
     get boot(): string {
@@ -102,7 +137,8 @@ class WatchedFile implements FileHandle {
     this.path = file.path
     this.#file = file
     this.#disk = disk
-    if (file.readSmall !== undefined) this.readSmall = file.readSmall.bind(file)
+    if (file.readSmall !== undefined)
+      this.readSmall = (buffer, position) => disk.watchRead(file.readSmall!(buffer, position))
     if (file.allocate !== undefined) this.allocate = file.allocate.bind(file)
   }
 
@@ -111,7 +147,7 @@ class WatchedFile implements FileHandle {
   }
 
   read(buffer: Uint8Array, position: number): Promise<number> {
-    return this.#file.read(buffer, position)
+    return this.#disk.watchRead(this.#file.read(buffer, position))
   }
 
   write(buffers: readonly Uint8Array[], position: number): Promise<void> {

@@ -186,7 +186,8 @@ export class ClusterApi {
   get diskFaultText(): string | null {
     const { brokerId, cluster } = this.#options
     const { diskFault } = cluster
-    if (diskFault === null || diskFault.kind === 'recovering') return null
+    // One bad sector must not take the only broker of a cluster out of service.
+    if (diskFault === null || diskFault.kind === 'recovering' || diskFault.kind === 'unreadable') return null
     return `broker ${brokerId} is not ready, because ${describeDiskFault(diskFault)}`
   }
 

@@ -11,7 +11,7 @@ import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
 import { blockedMoveSentences, type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
-const PARTITION_PROBLEMS_COMMAND = 'stratalog partition list --problems'
+export const PARTITION_PROBLEMS_COMMAND = 'stratalog partition list --problems'
 const BROKER_LIST_COMMAND = 'stratalog broker list'
 const LOWER_TOLERANCE = 'Another failure can cause an outage or lose records.'
 const NO_CONTROLLER_EFFECT = 'topics, settings and cluster membership cannot be changed'

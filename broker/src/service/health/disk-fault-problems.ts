@@ -4,6 +4,7 @@ import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.
 import type { DiskFault } from '../../cluster/disk-assessment.ts'
 import { quorumOf } from '../../controller/commands.ts'
 import { capitalize } from '../format-text.ts'
+import { PARTITION_PROBLEMS_COMMAND } from './broker-problems.ts'
 import { type Controllers, hasBlockedDisk, isDown } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
@@ -11,6 +12,7 @@ const PREDICATES: Readonly<Record<DiskFault['kind'], string>> = {
   slow: 'is slow',
   hung: 'hangs',
   failing: 'fails',
+  unreadable: 'cannot be read',
   recovering: 'is recovering',
 }
 
@@ -45,7 +47,7 @@ export function diskFaultProblems(
         text: [`${capitalize(fault.detail)}.`, ...effect, 'Check the volume and the kernel log.'].join(' '),
         sinceAtMs: fault.sinceMs,
         place: { brokerId },
-        command: 'stratalog broker list',
+        command: PARTITION_PROBLEMS_COMMAND,
       },
     ]
   })

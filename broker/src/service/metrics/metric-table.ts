@@ -158,7 +158,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_disk_free_bytes: gauge('Free space on the disk that holds the data directory.'),
     stratalog_disk_reserve_bytes: gauge('Free space below which the broker rejects writes.'),
     stratalog_disk_fault: gauge(
-      '1 while the disk that holds `directory` has a fault of this kind: `slow`, `hung`, `failing` or `recovering`.',
+      '1 while the disk that holds `directory` has a fault of this kind: `slow`, `hung`, `failing`, `unreadable` or `recovering`.',
       'directory',
       'kind',
     ),
