@@ -52,11 +52,20 @@ const SHARES = {
   retryingJobs: 1 / 4,
   largeRequests: 1 / 8,
   response: 1 / 4,
+  // A codec needs twice the batch's size, and two readers may decompress at once.
+  decompressedBatch: 1 / 8,
 }
 
 /** Returns a part of the memory limit in bytes. Without a limit, it is that part of 4 GiB. */
 export function memoryShare(
-  name: 'persistBacklog' | 'producers' | 'openJobs' | 'retryingJobs' | 'largeRequests' | 'response',
+  name:
+    | 'persistBacklog'
+    | 'producers'
+    | 'openJobs'
+    | 'retryingJobs'
+    | 'largeRequests'
+    | 'response'
+    | 'decompressedBatch',
   limitBytes: number = 2 * AMPLE_LIMIT_BYTES,
 ): number {
   return limitBytes * SHARES[name]

@@ -75,7 +75,7 @@ export class AppendPath implements Tickable {
       this.#appendInOrder(batch, checked, options, done)
     })
     this.#config = config
-    this.#rules = batchRulesOf(config, parts.context.ticks.clock, parts.context.validateSchemas)
+    this.#rules = batchRulesOf(config, parts.context.ticks.clock, parts.context)
     const { ticks, traffic } = parts.context
     this.#commitWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
     this.#writeWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
@@ -92,7 +92,7 @@ export class AppendPath implements Tickable {
 
   updateConfig(config: PartitionConfig): void {
     this.#config = config
-    this.#rules = batchRulesOf(config, this.#rules.clock, this.#parts.context.validateSchemas)
+    this.#rules = batchRulesOf(config, this.#rules.clock, this.#parts.context)
     if (this.#commitWaiters.count > 0) this.onCommitted(this.#parts.group.highWatermark)
   }
 

@@ -39,6 +39,7 @@ export type BatchCheckResult = HeaderOrError | Promise<HeaderOrError | Recompres
 
 /** A batch whose header is valid. */
 interface Candidate {
+  readonly decompressedBytesMax: number
   readonly batch: Buffer
   readonly header: BatchHeader
   readonly limits: Required<RecordCheckOptions>
@@ -103,7 +104,13 @@ function checkFormat(
   }
   const keepsCodec = compression === null || compression.codec === header.codec
   if (keepsCodec && isEncoderTrusted && isHeaderSufficient(header, rules)) return header
-  const candidate: Candidate = { batch, header, limits: limitsOf(header, rules), partitionName: target }
+  const candidate: Candidate = {
+    batch,
+    header,
+    limits: limitsOf(header, rules),
+    decompressedBytesMax: rules.decompressedBytesMax,
+    partitionName: target,
+  }
   if (keepsCodec) return checkRecords(candidate)
   const readRecords = (): Promise<Buffer | StratalogError> => readAndCheckRecords(candidate)
   return recompress({ batch, header, rule: compression, maxBatchBytes, target, readRecords })
@@ -134,7 +141,7 @@ function checkRecords(candidate: Candidate): HeaderOrError | Promise<HeaderOrErr
   if (!isCompressed && passesQuickCheck(candidate)) return header
   const reader = isCompressed ? decompressInline(batch) : decodeBatchSync(batch)
   if (reader === null) {
-    return withDecompressed(batch, (records) => checkAll(candidate, records)).then(
+    return withDecompressed(batch, (records) => checkAll(candidate, records), candidate.decompressedBytesMax).then(
       (error) => error ?? header,
       (error: unknown) => unreadableRecordsError(error, candidate.partitionName),
     )
@@ -153,10 +160,10 @@ function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
 
 /** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */
 async function readAndCheckRecords(candidate: Candidate): Promise<Buffer | StratalogError> {
-  const { batch, header, partitionName } = candidate
+  const { batch, header, decompressedBytesMax: maxDecompressedBytes, partitionName } = candidate
   const isCompressed = header.codec !== 'none'
   try {
-    const reader = isCompressed ? await decodeClientBatch(batch) : decodeBatchSync(batch)
+    const reader = isCompressed ? await decodeClientBatch(batch, { maxDecompressedBytes }) : decodeBatchSync(batch)
     const error = await checkAll(candidate, reader)
     return error ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
   } catch (error) {

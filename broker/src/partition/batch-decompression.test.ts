@@ -16,6 +16,12 @@ for (const codec of ['gzip', 'lz4', 'snappy', 'zstd'] as const) {
   })
 }
 
+test('a batch that expands beyond the limit is rejected with that limit', async () => {
+  const use = async (): Promise<void> => {}
+  await withDecompressed(batchOf(9_000_000, 'zstd'), use, 10_000_000)
+  await assert.rejects(withDecompressed(batchOf(11_000_000, 'zstd'), use, 10_000_000), /more than 10000000 bytes/)
+})
+
 test('ordinary batches are decompressed concurrently, and one that expands greatly waits for them', async () => {
   const held = Promise.withResolvers<void>()
   const order: string[] = []

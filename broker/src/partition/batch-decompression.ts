@@ -34,13 +34,14 @@ export function decompressInline(batch: Buffer): RecordReader | null {
 export async function withDecompressed<Result>(
   batch: Buffer,
   use: (records: RecordReader) => Promise<Result>,
+  bytesMax: number = DECOMPRESSED_BYTES_MAX,
 ): Promise<Result> {
-  const usualBytes = Math.min(DECOMPRESSED_BYTES_MAX, Math.max(RESERVED_BYTES_MIN, USUAL_EXPANSION * batch.length))
-  for (let maxDecompressedBytes = usualBytes; ; maxDecompressedBytes = DECOMPRESSED_BYTES_MAX) {
+  const usualBytes = Math.min(bytesMax, Math.max(RESERVED_BYTES_MIN, USUAL_EXPANSION * batch.length))
+  for (let maxDecompressedBytes = usualBytes; ; maxDecompressedBytes = bytesMax) {
     const lease = await MEMORY.reserve(maxDecompressedBytes)
     try {
       const records = await decodeClientBatch(batch, { maxDecompressedBytes }).catch((error: unknown) => {
-        if (error instanceof CorruptMessageError && maxDecompressedBytes < DECOMPRESSED_BYTES_MAX) return null
+        if (error instanceof CorruptMessageError && maxDecompressedBytes < bytesMax) return null
         throw error
       })
       if (records !== null) return await use(records)

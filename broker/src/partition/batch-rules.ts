@@ -3,9 +3,10 @@
 import { type CompressionName, DECOMPRESSED_BYTES_MAX } from '@stratalog/proto/records'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import type { Clock } from '../runtime/clock.ts'
+import type { PartitionContext } from './partition-types.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
 import type { BatchKeys } from './proposed-keys.ts'
-import { type SchemaRule, schemaRuleOf, type ValidateSchemas } from './schema-rule.ts'
+import { type SchemaRule, schemaRuleOf } from './schema-rule.ts'
 
 /** The codec of stored batches. */
 export interface CompressionRule {
@@ -27,6 +28,8 @@ export interface BatchRules {
   readonly timestampBeforeMaxMs: number
   /** How far a record's timestamp may lie after the broker's time. */
   readonly timestampAfterMaxMs: number
+  /** Maximum decompressed size of all records together. */
+  readonly decompressedBytesMax: number
   /** Maximum decompressed size of each record in a compressed batch. */
   readonly decompressedRecordBytesMax: number
   /** Null if batches keep the producer's codec. */
@@ -41,7 +44,10 @@ const NO_LIMIT = Number.POSITIVE_INFINITY
 export function batchRulesOf(
   config: PartitionConfig,
   clock: BatchRules['clock'],
-  validateSchemas?: ValidateSchemas,
+  {
+    validateSchemas,
+    decompressedBytesMax = NO_LIMIT,
+  }: Pick<PartitionContext, 'validateSchemas' | 'decompressedBytesMax'>,
 ): BatchRules {
   const { timestampType, maxDecompressedBytes } = config
   const timestampLimitOf = (ms: number): number =>
@@ -51,6 +57,7 @@ export function batchRulesOf(
     needsKeys: isCompacted(config),
     timestampBeforeMaxMs: timestampLimitOf(config.timestampBeforeMaxMs),
     timestampAfterMaxMs: timestampLimitOf(config.timestampAfterMaxMs),
+    decompressedBytesMax: Math.min(decompressedBytesMax, DECOMPRESSED_BYTES_MAX),
     decompressedRecordBytesMax: maxDecompressedBytes < DECOMPRESSED_BYTES_MAX ? maxDecompressedBytes : NO_LIMIT,
     compression: compressionOf(config),
     schemas: schemaRuleOf(config, validateSchemas),
@@ -70,6 +77,7 @@ export function rulesForOrigin(rules: BatchRules, { origin = 'client', extraByte
     maxBatchBytes: maxBatchBytes + extraBytes,
     timestampBeforeMaxMs: NO_LIMIT,
     timestampAfterMaxMs: NO_LIMIT,
+    decompressedBytesMax: DECOMPRESSED_BYTES_MAX,
     decompressedRecordBytesMax: NO_LIMIT,
     schemas: null,
     compression: compression === null || origin === 'coordinator' ? null : { ...compression, isOptional: true },

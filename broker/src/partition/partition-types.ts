@@ -59,6 +59,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly coldReads?: () => ColdReads | undefined
   /** Whether a new leader of the topic's partitions should wait for the next batch of a restore. */
   readonly isBeingRestored?: (topic: string) => boolean
+  /** The size to which a produced batch may expand, if that is below the 256 MiB of the format. */
+  readonly decompressedBytesMax?: number
   /** Validates the batches of topics that have `schema.validation`. */
   readonly validateSchemas?: ValidateSchemas
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */

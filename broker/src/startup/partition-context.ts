@@ -98,6 +98,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     persistBacklog: new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
     acknowledgesAheadOfDisk: true,
     producerBudget: new ProducerBudget(memoryShare('producers', memoryLimitBytes), clock),
+    decompressedBytesMax: memoryShare('decompressedBatch', memoryLimitBytes),
     sequenceGaps: new SequenceGaps(clock),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     standbyThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),

@@ -86,7 +86,10 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
       try {
         return await decompressInlineOrPooled(format, input, maxBytes)
       } catch (error) {
-        throw toCorruptMessageError(format.name, error)
+        const cause = isOutputTooLarge(error)
+          ? new Error(`it expands to more than ${maxBytes} bytes, which is the limit`)
+          : error
+        throw toCorruptMessageError(format.name, cause)
       }
     },
   }
