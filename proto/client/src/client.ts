@@ -355,6 +355,10 @@ export class Client implements AsyncDisposable, RpcCaller {
     const hasExpired =
       'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
     if (hasExpired) outcome = await callBrokers()
+    const isReferred = targetBroker === undefined && 'error' in outcome && refersToOtherBrokers(outcome.error)
+    const mayAskForBrokers = isReferred && method.path !== MetadataService.describeCluster.path
+    if (mayAskForBrokers && (await this.#learnBrokers(abortController.signal, deadlineMs)))
+      outcome = await callBrokers()
     if (targetBroker === undefined && !abortController.signal.aborted) this.#trackOutage(outcome, startedMs)
     if ('error' in outcome) throw outcome.error
     if (targetBroker === undefined && outcome.broker !== undefined) {
@@ -362,6 +366,17 @@ export class Client implements AsyncDisposable, RpcCaller {
       if (this.#silentBrokers.size > 0) this.#silentBrokers.delete(formatAddress(outcome.broker))
     }
     return outcome.response
+  }
+
+  /** Asks for the cluster's brokers if the client knows only those of `bootstrap`. Returns whether it has learned any. */
+  async #learnBrokers(signal: AbortSignal, deadlineMs: number): Promise<boolean> {
+    if (this.metadata.brokers.length > 0 || this.options.transport !== null) return false
+    const options = { signal, timeoutMs: Math.max(1, Math.ceil(deadlineMs - performance.now())) }
+    // The caller reports the error of its own call instead.
+    const response = await this.call(MetadataService.describeCluster, {}, options).catch(() => null)
+    const brokers = (response?.brokers ?? []).flatMap(({ endpoint }) => fromEndpoint(endpoint) ?? [])
+    this.metadata.setBrokers(brokers)
+    return brokers.length > 1
   }
 
   #newHistoryTracker(): HistoryTracker {
@@ -477,12 +492,15 @@ function historyIn(outcome: CallOutcome<unknown>): stratalog.v1.History | null {
     : null
 }
 
-function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepeatable: boolean): boolean {
+function mayTryAnother({ error, sent }: CallFailure, isRepeatable: boolean): boolean {
+  const { code } = error
   if (!sent) return CONNECT_ERRORS.has(code) || code === 'BROKER_NOT_TRUSTED'
-  // A broker with stale metadata rejected the call without executing it.
-  if (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE') return true
-  // NOT_CONTROLLER: the broker did nothing, because it is not the controller.
-  return code === 'NOT_CONTROLLER' || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))
+  return refersToOtherBrokers(error) || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))
+}
+
+/** Whether the broker has not executed the call, because its metadata is stale or it cannot change the metadata. */
+function refersToOtherBrokers({ code, metadata }: StratalogError): boolean {
+  return code === 'NOT_CONTROLLER' || (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE')
 }
 
 /** Sends schema registry requests to the client's own cluster, over its gRPC connections and with its credentials. */

@@ -101,6 +101,11 @@ export class MetadataCache {
     return this.#brokers
   }
 
+  /** Replaces {@link brokers}, unless the list is empty. */
+  setBrokers(brokers: readonly BrokerAddress[]): void {
+    if (brokers.length > 0) this.#brokers = brokers
+  }
+
   /** Returns the broker's rack; empty if it has none or is unknown. */
   rackOf(brokerId: number): string {
     return this.#racks?.get(brokerId) ?? ''
@@ -322,7 +327,7 @@ export class MetadataCache {
   }
 
   #apply(requested: readonly string[], response: MetadataResponse, isPartial: boolean): void {
-    if (response.brokers.length > 0) this.#brokers = response.brokers
+    this.setBrokers(response.brokers)
     this.#racks = response.racks
     this.#removeIdleTopics(requested)
     for (const name of requested) {
