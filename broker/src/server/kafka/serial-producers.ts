@@ -1,8 +1,8 @@
 /**
  * Recognizes kafkajs, whose batches must not be rejected merely to learn whether an earlier one is outstanding.
  *
- * It has one Produce request in flight per broker, and numbers each attempt anew, so nothing is outstanding. It also
- * partitions its records anew: the retry of a record without a key goes to another partition, would be rejected there as
+ * It has one Produce request in flight per broker, and renumbers each attempt, so nothing is outstanding. It also
+ * partitions its records again: the retry of a record without a key goes to another partition, would be rejected there as
  * well, and can be lost if a part of the request has succeeded.
  *
  * kafkajs does not name itself. It sends Produce version 7, and batches with leader epoch 0, where Java's have -1. Old

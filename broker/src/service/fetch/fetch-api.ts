@@ -39,6 +39,7 @@ import { MATCH_BYTES_MAX, type SearchRequest, type SearchResponse } from '../rec
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import { type TopicLookup, unconfirmedError } from '../topics/topic-lookup.ts'
 import { BatchFetcher, type BatchRequest, type BatchResponse, type IdlePartitions } from './batch-fetcher.ts'
 import {
   OffsetQueries,
@@ -78,6 +79,7 @@ export interface FetchApiOptions
     Pick<RecordQueriesOptions, 'image' | 'schemas'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
+  readonly lookup: Pick<TopicLookup, 'topic' | 'isCurrent'>
   readonly internalTopics: Pick<InternalTopicReads, 'translateResponse'>
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
@@ -220,10 +222,11 @@ export class FetchApi {
   }
 
   /**
-   * Returns one result per query, as soon as records are available. Request-level errors: INVALID_REQUEST, OVERLOADED.
+   * Returns one result per query, as soon as records are available. Request-level errors: INVALID_REQUEST, OVERLOADED;
+   * BROKER_NOT_AVAILABLE if this broker cannot tell whether a topic exists.
    */
   async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
-    const { quotas } = this.#options
+    const { quotas, image, lookup } = this.#options
     checkRecordRequest(request)
     const countsAgainstQuota = quotas.readMeters.hasQuotas && request.isProbe !== true
     const authorizer = this.#authorizerFor('read', context)
@@ -236,6 +239,10 @@ export class FetchApi {
         quotas.waitForQuota(quotas.readMeters, context),
       )
     }
+    const isUnknown = ({ topic }: RecordQuery): boolean =>
+      !image().topicsByName.has(topic) && authorizer.authorizationError(topic) === null
+    if (request.queries.some(isUnknown) && !(await lookup.isCurrent()) && request.queries.some(isUnknown))
+      throw unconfirmedError(`topic ${request.queries.find(isUnknown)!.topic}`)
     const responses = await authorizer.serveAllowed(
       request.queries,
       (queries, hasDeniedQueries, interruption) =>
@@ -265,6 +272,7 @@ export class FetchApi {
   ): Promise<SearchResponse & { readonly warnings: readonly string[] }> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
+    await this.#options.lookup.topic(request.topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const isFiltered = parseFilter(request.filter).some(testsContent)
@@ -290,6 +298,7 @@ export class FetchApi {
   ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
+    await this.#options.lookup.topic(topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
@@ -308,6 +317,7 @@ export class FetchApi {
   /** Streams new records that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
   async follow(context: RequestContext, request: LiveRequest): Promise<LiveRecords> {
     this.#options.access.assert(context, 'read', 'topic', request.topic)
+    await this.#options.lookup.topic(request.topic)
     const live = new LiveRecords(context, request, this.#liveOptions())
     await live.begin()
     return live
@@ -316,6 +326,7 @@ export class FetchApi {
   /** Streams all records from a position. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordTail}. */
   async tail(context: RequestContext, request: TailRequest): Promise<RecordTail> {
     this.#options.access.assert(context, 'read', 'topic', request.topic)
+    await this.#options.lookup.topic(request.topic)
     const tail = new RecordTail(context, request, this.#liveOptions())
     await tail.begin()
     return tail
@@ -327,6 +338,7 @@ export class FetchApi {
    */
   async activity(context: RequestContext, topic: string, bucketCount: number): Promise<PartialActivity> {
     this.#options.access.assert(context, 'describe', 'topic', topic)
+    await this.#options.lookup.topic(topic)
     return await this.#queries.activity(topic, bucketCount)
   }
 

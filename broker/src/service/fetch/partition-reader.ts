@@ -28,7 +28,9 @@ export type ReadablePartition = Pick<
   | 'offsetForTimestamp'
   | 'traffic'
 > &
-  Readonly<Record<'read' | 'readCommitted', ReadBatches>>
+  Readonly<Record<'read' | 'readCommitted', ReadBatches>> & {
+    leadership(): Pick<ReturnType<Partition['leadership']>, 'confirmLeadership'>
+  }
 
 type ReadBatches = (
   offset: number,
@@ -282,6 +284,17 @@ export class PartitionReader {
     // A replica may be behind the leader, so an offset beyond its end is not out of range.
     if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedError(bounds)
     return this.#outOfRangeError(bounds, 'beyond-end', 'the log ends before it')
+  }
+
+  /**
+   * Like {@link startFault}, for a client that sends no leader epoch. Only a leader that a majority has confirmed says
+   * that an offset is beyond the end. Errors: NOT_LEADER_OR_FOLLOWER.
+   */
+  async confirmedStartFault(): Promise<StratalogError | null> {
+    const fault = this.startFault()
+    if (fault?.code !== 'OFFSET_OUT_OF_RANGE' || this.position <= this.bounds().logEndOffset) return fault
+    await this.#partition.leadership().confirmLeadership()
+    return this.startFault()
   }
 
   #readBatches(...args: Parameters<ReadBatches>): ReturnType<ReadBatches> {

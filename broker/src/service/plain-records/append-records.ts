@@ -11,13 +11,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, releaseArrayBuffer, StratalogError } from '@stratalog/proto'
 import { HEADER_COUNT_MAX, NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
-import { findTopic } from '../../controller/commands.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import { SchemaViolationError } from '../../partition/schema-rule.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { outOfProduceMemory } from '../../runtime/capacities.ts'
-import { orThrow } from '../../runtime/result-or-error.ts'
 import { restating } from '../error-options.ts'
 import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
 import { timeoutOf } from '../produce/batch-appender.ts'
@@ -58,7 +56,7 @@ export class PlainAppender {
   async append(budget: ByteBudget, request: PlainProduceRequest, mayForward = true): Promise<readonly RecordResult[]> {
     const { topic, records } = request
     const timeoutMs = timeoutOf(request.timeoutMs, this.#broker)
-    const found = orThrow(findTopic(this.#broker.image(), topic))
+    const found = this.#broker.image().topicsByName.get(topic) ?? (await this.#broker.lookup.topic(topic))
     if (budget.isExhausted) throw outOfProduceMemory()
     const results = new Array<RecordResult>(records.length)
     const partitionBatches = this.#splitByPartition(request, found.partitions.length)

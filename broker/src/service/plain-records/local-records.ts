@@ -141,7 +141,7 @@ class QueryRead {
     try {
       const { anchor, timestampMs, offset } = this.#query
       if (offset === null) await this.reader.seek(timestampMs ?? anchor ?? 'latest')
-      this.#error = this.reader.startFault()
+      this.#error = await this.reader.confirmedStartFault()
     } catch (error) {
       this.#error = this.#options.toClientError(error)
     }

@@ -38,6 +38,8 @@ const BUDGET_BYTES = 1 << 20
 
 /** A log of batches with one record each. */
 class MemoryPartition implements ReadablePartition {
+  /** Whether another replica leads, which this one does not know yet. */
+  isDeposed = false
   readonly #batches: Buffer[] = []
   readonly #listeners = new Set<() => void>()
   readonly traffic = new PartitionTraffic(new BrokerTraffic())
@@ -94,6 +96,13 @@ class MemoryPartition implements ReadablePartition {
   }
 
   async assertHasBatch() {}
+
+  leadership() {
+    const confirmLeadership = async (): Promise<void> => {
+      if (this.isDeposed) throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
+    }
+    return { confirmLeadership }
+  }
 
   checkEpoch() {
     return null
@@ -167,6 +176,17 @@ test('a stored record with too many headers is refused, with the offset after it
   const { error } = await read(0)
   assert.deepEqual([error?.code, error?.metadata['nextOffset']], ['INVALID_RECORD', '1'])
   assert.equal((await read(1)).records.length, 1)
+})
+
+test('a deposed leader does not reject an offset that only its successor has', async () => {
+  const { local, budget, partitions } = new Leader()
+  const errorCode = async (): Promise<string | undefined> => {
+    const request = { ...requestOf({}), queries: [queryOf(0, { offset: 3 })] }
+    return (await local.fetch(request, new FetchAccount(budget).open(), new AbortController().signal))[0]!.error?.code
+  }
+  assert.equal(await errorCode(), 'OFFSET_OUT_OF_RANGE')
+  partitions[0]!.isDeposed = true
+  assert.equal(await errorCode(), 'NOT_LEADER_OR_FOLLOWER')
 })
 
 test('partitions take turns when a response is limited to one record', async () => {

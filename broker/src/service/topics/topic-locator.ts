@@ -35,6 +35,8 @@ export interface LeaderWait {
 
 export interface ClusterMembers {
   readonly clusterId: string
+  /** The broker that responds. */
+  readonly brokerId: number
   /** A broker that accepts admin requests. Any broker does, because it forwards them to the controller. */
   readonly controllerId: number
   readonly brokers: readonly ClusterMember[]
@@ -86,6 +88,7 @@ export class TopicLocator {
     const liveness = cluster.liveness()
     return {
       clusterId: this.#image.clusterId ?? '',
+      brokerId,
       controllerId: cluster.controllerId() ?? brokerId,
       brokers: addresses.endpoints(context).map((endpoint) => {
         const isUp = liveness.get(endpoint.brokerId)?.isUp === true

@@ -69,8 +69,8 @@ export class TopicLookup {
 
 /** Its reason makes our clients try another broker. */
 export function unconfirmedError(subject: string): StratalogError {
-  const text = `the broker cannot reach the active controller, so it does not know whether ${subject} exists`
-  const hint = 'Retry, or use another broker. `stratalog cluster quorum` shows the controllers.'
+  const text = `the broker cannot catch up with the active controller, so it does not know whether ${subject} exists`
+  const hint = 'Retry, or use another broker. `stratalog cluster health` shows the cause.'
   return new StratalogError('BROKER_NOT_AVAILABLE', text, { hint, metadata: { reason: 'METADATA_STALE' } })
 }
 

@@ -103,6 +103,10 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return this.read(offset, maxBytes, options)
   }
 
+  leadership(): { confirmLeadership(): Promise<void> } {
+    return { confirmLeadership: async () => {} }
+  }
+
   asFollower(): null {
     return null
   }
@@ -194,6 +198,10 @@ export function openFetchStream(
     quotas,
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
+    lookup: {
+      isCurrent: async () => true,
+      topic: () => Promise.reject(new StratalogError('UNKNOWN_TOPIC_OR_PARTITION')),
+    },
     schemas: { recordRegistry: null, load: () => Promise.reject(new StratalogError('SHUTTING_DOWN')) },
     internalTopics: { translateResponse: (_context, _queries, stored) => stored },
     rack: '',

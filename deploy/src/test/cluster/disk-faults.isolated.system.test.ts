@@ -41,8 +41,8 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   const brokerId = (await admin.describeCluster()).controllerId!
   const { pid, address, dataDir } = cluster.broker(brokerId)
   const otherAddress = cluster.broker((brokerId % 3) + 1).address
-  const cli = async (line: string) => {
-    const { status, stdout, stderr } = await runCommand(line.split(' '), { bootstrap: `${address},${otherAddress}` })
+  const cli = async (line: string, bootstrap = `${address},${otherAddress}`) => {
+    const { status, stdout, stderr } = await runCommand(line.split(' '), { bootstrap })
     return { status, text: `${stdout}${stderr}`.replaceAll(/\s+/g, ' ') }
   }
   const succeeds = async (line: string): Promise<void> => {
@@ -63,6 +63,14 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   using kafka = await KafkaWireClient.connect(address)
   const { brokers } = await kafka.call(Metadata, 12, { topics: [{ name: 'orders' }] })
   assert.ok(brokers.length === 2 && brokers.every(({ nodeId }) => nodeId !== brokerId))
+
+  // That broker knows no later topic. It denies none, and its address alone suffices to reach the others.
+  assert.equal((await cli('topic create last', address)).status, 0)
+  assert.match((await cli('topic list', address)).text, /\blast\b/)
+  const post = { method: 'POST', body: { records: [{ value: 'v' }] } }
+  assert.equal((await requestHttp(address, '/v1/topics/last/records', post)).status, 503)
+  assert.equal((await requestHttp(address, '/v1/topics/last/records?limit=1')).status, 503)
+  await assert.rejects(kafka.call(Metadata, 12, { topics: [{ name: 'last' }] }))
 
   const title = `The disk of broker ${brokerId} at ${dataDir} hangs`
   for (const command of ['cluster health', 'doctor']) {

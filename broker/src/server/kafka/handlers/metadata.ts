@@ -31,6 +31,9 @@ type ResponsePartition = ReturnType<typeof partitionMessage>
 /** The locator returns the same object while a topic is unchanged, so its encoding is reused. */
 const PARTITION_MESSAGES = new WeakMap<LocatedTopic, EncodedOnce<ResponsePartition>>()
 
+/** Connections that have received a broker list without this broker. */
+const REDIRECTED_CONNECTIONS = new WeakSet<KafkaContext['connection']>()
+
 /** The first Metadata version in which topics can be requested by id. */
 const TOPIC_IDS_VERSION_MIN = 12
 /** The DescribeCluster endpoint type for brokers, the only one that is supported. */
@@ -76,14 +79,16 @@ async function metadata(
       messages.push({ ...topicMessage(topic, operationsOn), partitions: encodedPartitions(topic, context.apiVersion) })
   }
   // Read the brokers after the topics, so that the list includes every leader.
-  const { brokers, clusterId, controllerId } = locator.members(context)
+  const { brokers, brokerId: ownId, clusterId, controllerId } = locator.members(context)
   // If this broker is cut off from the majority, also list the brokers that appear to be down. Clients forget unlisted
   // brokers, so they would otherwise be left with only this broker.
   const active = brokers.filter(({ isStandby }) => !isStandby)
   const isCutOff = 2 * active.filter(({ isUp }) => isUp).length < active.length
-  const listed = brokers.filter(({ isUp }) => isUp || isCutOff)
+  const reachable = brokers.filter(({ isUp }) => isUp || isCutOff)
+  const listed = withoutDiskFaults(reachable, topics, controllerId)
+  if (!listed.some(({ brokerId }) => brokerId === ownId)) sendAway(context, topics)
   return {
-    brokers: withoutDiskFaults(listed, topics, controllerId).map(({ brokerId, host, port, rack }) => ({
+    brokers: listed.map(({ brokerId, host, port, rack }) => ({
       nodeId: brokerId,
       host,
       port,
@@ -113,6 +118,16 @@ function withoutDiskFaults(
   return brokers.filter(
     ({ brokerId, hasDiskFault }) => !hasDiskFault || brokerId === controllerId || leaderIds.has(brokerId),
   )
+}
+
+/**
+ * Closes the connection, by throwing, if the client asks again for a topic that this broker cannot know. It has been
+ * told the other brokers, but librdkafka keeps asking the one to which it is connected.
+ */
+function sendAway({ connection }: KafkaContext, topics: readonly (LocatedTopic | StratalogError)[]): void {
+  const error = topics.find((topic) => isStratalogError(topic, 'BROKER_NOT_AVAILABLE'))
+  if (error !== undefined && REDIRECTED_CONNECTIONS.has(connection)) throw error
+  REDIRECTED_CONNECTIONS.add(connection)
 }
 
 function distinct(references: readonly TopicReference[]): TopicReference[] {
