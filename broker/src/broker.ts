@@ -244,6 +244,9 @@ export class Broker {
   async #stop(graceMs: number, isClusterMember: boolean): Promise<void> {
     const startedMs = performance.now()
     this.logger.info({ graceMs }, 'stopping')
+    const diskFault = this.#core.clients.cluster.diskFaultText
+    if (diskFault !== null)
+      this.logger.warn({ diskFault }, 'the stop waits for the disk; killing the broker loses no acknowledged record')
     if (isClusterMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_TIMEOUT_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
     if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not finish within the grace period; closing them')
