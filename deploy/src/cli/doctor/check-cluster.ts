@@ -41,7 +41,9 @@ function checkCauses({ causes, problems, untoldProblemCount, brokers, partitions
   if (causes.length === 0 && problems.length > 0) {
     findings.push(finding('problem', 'cluster', problemText(problems, untoldProblemCount), 'stratalog cluster health'))
   }
-  if (!findings.some(({ area }) => area === 'cluster')) {
+  // A problem with a disk explains missing replicas.
+  const hasAllReplicas = partitions.leaderless + partitions.underReplicated === 0
+  if (hasAllReplicas && !findings.some(({ area }) => area === 'cluster')) {
     const counts = `${brokersUpText(brokers)}, ${pluralize(partitions.total, 'partition')} with all their replicas`
     findings.push(finding('ok', 'cluster', counts))
   }
