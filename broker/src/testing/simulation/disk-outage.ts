@@ -2,21 +2,12 @@
  * Makes one disk of a healthy cluster hang, crawl or refuse writes, and checks that the cluster works around it. If all
  * disks crawl instead, none may count as having a fault.
  */
-import { Random } from 'raft-ts/testing'
+import type { Random } from 'raft-ts/testing'
 import type { Clients } from './clients.ts'
+import type { DiskOutageCoverage, DiskOutageKind } from './disk-outage-options.ts'
 import { groupOf } from './observer.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
-
-export const DISK_OUTAGE_KINDS = ['hangs', 'crawls', 'refuses-writes', 'all-crawl', 'hangs-and-loses-power'] as const
-
-export type DiskOutageKind = (typeof DISK_OUTAGE_KINDS)[number]
-
-export interface DiskOutageCoverage {
-  readonly kind: DiskOutageKind
-  /** The partitions whose leader lost power with less on its disk than it had acknowledged. */
-  shortLeaderCount: number
-}
 
 /** Longer than the interval at which leaderships return to their preferred replicas. */
 const OUTAGE_MS = 11_000
@@ -25,12 +16,6 @@ const CRAWLING_SYNC_MS = 500
 const BOUND_MS = 5000
 const WRITE_EVERY_MS = 400
 const RECOVERY_MS_MAX = 25_000
-
-/** Half of the seeds have an outage. */
-export function drawDiskOutage(seed: number): DiskOutageKind | undefined {
-  const random = new Random(seed, 106)
-  return random.chance(0.5) ? random.pick(DISK_OUTAGE_KINDS) : undefined
-}
 
 export class DiskOutage {
   readonly #cluster: SimCluster

@@ -22,7 +22,7 @@ export {
   testSeeds,
 } from 'raft-ts/testing'
 export { FEATURE_LEVEL_MIN } from '../../config/feature-levels.ts'
-export { DISK_OUTAGE_KINDS, type DiskOutageKind } from './disk-outage.ts'
+export { DISK_OUTAGE_KINDS, type DiskOutageKind } from './disk-outage-options.ts'
 export { drawIntentOptions, type Layout } from './intent/intent-options.ts'
 export { drawJournalOptions } from './journal/journal-options.ts'
 export { drawKeyOptions, type KeySimOptions } from './keys/key-options.ts'

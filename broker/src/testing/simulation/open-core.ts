@@ -137,6 +137,10 @@ function loggerOf(broker: CoreHost): EventLog {
   }
 }
 
+function keyIndexInMemory(): BrokerCoreOptions['keyIndex'] {
+  return { storage: memoryKeyIndexStorage(new MemoryBudget(2 ** 30)), cacheBytes: 2 ** 20 }
+}
+
 /** Resolves when the broker has joined its cluster. `onCreated` is called before the core starts any work. */
 export async function openCore(
   broker: CoreHost,
@@ -199,10 +203,7 @@ export async function openCore(
     createTiering: sim.tiering && simulatedTiering(cluster.bucket!.connect(process), sim.tiering),
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,
-    keyIndex: cluster.keyStorages.get(id)?.settingsFor(process) ?? {
-      storage: memoryKeyIndexStorage(new MemoryBudget(2 ** 30)),
-      cacheBytes: 2 ** 20,
-    },
+    keyIndex: cluster.keyStorages.get(id)?.settingsFor(process) ?? keyIndexInMemory(),
     compactionEngine: new InlineCompactionEngine(),
     groups: TEST_GROUP_SETTINGS,
     clients: { ...testClientSettings(), createSchemaServices: schemaServicesOf(cluster, process) },

@@ -7,7 +7,7 @@
 
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/cluster-reconciler.ts'
-import { type DiskOutageKind, drawDiskOutage } from './disk-outage.ts'
+import { type DiskOutageKind, drawDiskOutage } from './disk-outage-options.ts'
 import type { IntentSimOptions } from './intent/intent-options.ts'
 import { drawHasJournal, drawJournalOptions, type JournalSimOptions } from './journal/journal-options.ts'
 import type { KeySimOptions } from './keys/key-options.ts'

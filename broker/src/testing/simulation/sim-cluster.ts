@@ -1,6 +1,6 @@
 /** A simulated cluster: its brokers, the network between them, and the ids of its deleted topics. */
 import type { Random } from 'raft-ts/testing'
-import type { DiskOutageCoverage } from './disk-outage.ts'
+import type { DiskOutageCoverage } from './disk-outage-options.ts'
 import { emptyJournalCoverage, type JournalCoverage } from './journal/journal-options.ts'
 import type { SimIndexStorage } from './keys/sim-index-storage.ts'
 import type { Observer } from './observer.ts'

@@ -7,7 +7,7 @@
 
 import { Clients } from './clients.ts'
 import { Disaster } from './disaster.ts'
-import type { DiskOutageCoverage } from './disk-outage.ts'
+import type { DiskOutageCoverage } from './disk-outage-options.ts'
 import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
 import type { IntentCoverage } from './intent/intent-options.ts'
