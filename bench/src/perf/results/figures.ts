@@ -126,6 +126,12 @@ export const FIGURE_GROUPS: readonly FigureGroup[] = [
   { title: 'End-to-end latency', prefixes: ['endToEnd'], plotCount: 2, readmeCount: 2 },
   { title: 'CPU time', prefixes: ['serverCpu'], plotCount: 1, readmeCount: 1 },
   { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, readmeCount: 3 },
+  {
+    title: 'Disk faults',
+    prefixes: ['worstPartition', 'p99Ratio', 'longestWrite', 'longestCommit', 'metadataChange'],
+    plotCount: 0,
+    readmeCount: 5,
+  },
   { title: 'Volumes', prefixes: ['volume'], plotCount: 0, readmeCount: 3 },
   { title: 'Growth', prefixes: ['soak'], plotCount: 0, readmeCount: 5 },
   { title: 'Event loop', prefixes: ['stall'], plotCount: 0, readmeCount: 2 },
