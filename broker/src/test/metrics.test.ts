@@ -11,9 +11,9 @@ import { basicAuthHeader, requestHttp } from '../testing/clients/http-request.ts
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 
-/** Need what this broker does not have: other brokers, certificates, errors, access control, tables, key indexes. */
+/** Need what this broker does not have: other brokers, certificates, errors, access control, tables, key indexes, faults. */
 const ABSENT =
-  /_peer_|_site_|_standby_|certificate|_errors_|_decode_failures_|_metadata_age_|_tiered_|_bucket_|_table_|_key_index_lag_/
+  /_peer_|_site_|_standby_|certificate|_errors_|_decode_failures_|_metadata_age_|_tiered_|_bucket_|_table_|_key_index_lag_|_disk_fault/
 
 /** As an operator does, while the group has no members. */
 async function commitOffset(client: WireClient, groupId: string, topic: string, offset: number): Promise<void> {
