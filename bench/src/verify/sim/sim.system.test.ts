@@ -23,6 +23,7 @@ test('seeds with every kind of fault violate no invariant and are deterministic'
   assert.ok(sum(({ acknowledged }) => acknowledged) > 1_500, `${sum(({ acknowledged }) => acknowledged)} acknowledged`)
   assert.ok(sum(({ read }) => read) > 1_500, `${sum(({ read }) => read)} read`)
   assert.ok(sum(({ elections }) => elections) > 10 * reports.length, `${sum(({ elections }) => elections)} elections`)
+  assert.ok(sum(({ journal }) => journal?.interruptedRounds ?? 0) > 0, 'no crash falls within a round')
   assert.ok(reports.every(({ recoveryMs }) => recoveryMs !== null))
   assert.equal(new Set(reports.map(({ hash }) => hash)).size, reports.length)
   const [repeated] = await assertSeeds({ seeds: [REPEATED_SEED], faults: 'everyFault' })
@@ -48,7 +49,10 @@ test('no acknowledged write is lost when a disk hangs, then fails, and reports t
 
 test('journals wrap, fill, span rolls and are replayed, and replicas that lose theirs catch up', async () => {
   const reports = await assertSeeds({ seeds: fixedSeeds(4), faults: 'lostJournals' })
-  const counts = reports.flatMap(({ journal }) => Object.entries(journal!))
+  // These seeds have few crashes of single brokers, so the seeds with every kind of fault cover interrupted rounds.
+  const counts = reports
+    .flatMap(({ journal }) => Object.entries(journal!))
+    .filter(([kind]) => kind !== 'interruptedRounds')
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
   assert.deepEqual(missing, [], 'states that never occur')
 })
