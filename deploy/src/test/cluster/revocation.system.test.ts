@@ -213,9 +213,11 @@ test('invalid input, and revocations that would cause a lockout or quorum loss, 
 test('the active controller can be revoked, and then refuses clients until that is undone', LIMIT, async () => {
   const { controllerId } = JSON.parse(await succeeds('cluster', 'info', '--output', 'json')) as { controllerId: number }
   const isRefusing = async (): Promise<boolean> =>
-    /metadata is stale/.test((await run('topic', 'list', '--bootstrap', addressOf(controllerId))).text)
+    /clients are refused/.test((await run('cluster', 'health', '--bootstrap', addressOf(controllerId))).text)
   await succeeds(...revoke('--broker', String(controllerId)))
   await until(isRefusing)
+  // A client that knows only this broker learns the others from it.
+  await succeeds('topic', 'list', '--bootstrap', addressOf(controllerId))
   await succeeds('security', 'unrevoke', '--broker', String(controllerId))
   await until(async () => !(await isRefusing()) && (await run('cluster', 'health')).status === 0)
   // Each pair of brokers reconnects after its own backoff, and a revocation counts only reachable brokers.

@@ -125,7 +125,10 @@ function withoutDiskFaults(
  * told the other brokers, but librdkafka keeps asking the one to which it is connected.
  */
 function sendAway({ connection }: KafkaContext, topics: readonly (LocatedTopic | StratalogError)[]): void {
-  const error = topics.find((topic) => isStratalogError(topic, 'BROKER_NOT_AVAILABLE'))
+  // An attempt to create the topic fails with the second code.
+  const error = topics.find(
+    (topic) => isStratalogError(topic, 'BROKER_NOT_AVAILABLE') || isStratalogError(topic, 'NOT_CONTROLLER'),
+  )
   if (error !== undefined && REDIRECTED_CONNECTIONS.has(connection)) throw error
   REDIRECTED_CONNECTIONS.add(connection)
 }
