@@ -9,7 +9,10 @@ import { ROOT, type SourceFile } from './tidy/source-tree.ts'
 const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
 /** Estimates for files without a recorded duration. The first match applies. */
 const ESTIMATES: readonly (readonly [path: RegExp, ms: number])[] = [
-  [/\/(installation|console|kubernetes[\w-]*|security-rollout|typescript-examples|sim|sim-\w+|random-history)\./, 120_000],
+  [
+    /\/(installation|console|kubernetes[\w-]*|security-rollout|typescript-examples|sim|sim-[\w-]+|random-history)\./,
+    120_000,
+  ],
   [/\/(chaos\/test|crash|mutants|docs|running|test\/cluster)\//, 30_000],
   [/\/test\//, 5000],
 ]
