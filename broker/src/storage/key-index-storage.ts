@@ -28,7 +28,8 @@ export function diskKeyIndexStorage(path: string): KeyIndexStorage {
     exists: () => existsSync(path),
     async open() {
       // LevelDB would create it for everyone to read, and the data directory may be a volume that is open to all.
-      await mkdir(path, { recursive: true, mode: 0o700 })
+      // If this fails, so does LevelDB, with an error that the caller handles.
+      await mkdir(path, { recursive: true, mode: 0o700 }).catch(() => undefined)
       return await LevelStore.open(path, { readsInline: true })
     },
     async openScratch() {
