@@ -35,7 +35,7 @@ async function writeRecords(t: TestContext, dataDir: string): Promise<void> {
   await kept.broker.close()
 }
 
-test('a data directory is private, whoever has created it, and the umask stays', WITH_MODES, async (t) => {
+test('a new or existing data directory gets mode 700, and the umask is unchanged', WITH_MODES, async (t) => {
   for (const dataDir of [join(directoryWith(t, 0o755), 'new', 'data'), directoryWith(t, 0o755)]) {
     await writeRecords(t, dataDir)
     assert.equal(statSync(dataDir).mode & 0o777, 0o700)
