@@ -17,6 +17,9 @@ interface Disk {
   /** Whether that operation hangs, although probes do not. */
   hasStuckFile: boolean
   probeMs: number | null
+  /** How long it takes to close and remove the file of a probe. */
+  removalMs: number
+  removalLeftMs: number | null
   probeCount: number
   readonly assessment: DiskAssessment
 }
@@ -36,6 +39,8 @@ class Brokers {
       operationMs: 0,
       hasStuckFile: false,
       probeMs: null,
+      removalMs: 0,
+      removalLeftMs: null,
       probeCount: 0,
     }
     this.disks = syncsMs.map((syncMs) => ({ ...healthy, syncMs, assessment: new DiskAssessment() }))
@@ -70,6 +75,12 @@ class Brokers {
     disk.probeMs = startsProbe ? 0 : disk.probeMs === null ? null : disk.probeMs + DISK_TICK_MS
     if (disk.probeMs !== null && disk.probeMs + DISK_TICK_MS > syncMs) {
       disk.probeMs = null
+      assessment.onProbeMeasured()
+      disk.removalLeftMs = disk.removalMs
+    }
+    if (disk.removalLeftMs !== null) disk.removalLeftMs -= DISK_TICK_MS
+    if (disk.removalLeftMs !== null && disk.removalLeftMs < 0) {
+      disk.removalLeftMs = null
       assessment.onProbeEnded(error)
     }
     for (const [peerId, peer] of asksPeers ? this.disks.entries() : []) {
@@ -79,6 +90,15 @@ class Brokers {
     }
   }
 }
+
+test('a busy event loop, which delays each step of a probe by a tick, is not a slow disk', () => {
+  const brokers = new Brokers(2 * DISK_TICK_MS, 1, 1)
+  brokers.disks[0]!.removalMs = 2 * DISK_TICK_MS
+  assert.deepEqual(brokers.run(10_000), [null, null, null])
+  assert.ok(brokers.disks[0]!.probeCount > 3)
+  brokers.disks[0]!.removalMs = HANGS
+  assert.deepEqual(brokers.run(4000), ['hung', null, null])
+})
 
 test('a disk whose reads keep failing, or hang, gives up its leaderships and still counts as a voter', () => {
   const brokers = new Brokers(1, 1, 1)

@@ -133,9 +133,17 @@ export class DiskAssessment {
     this.#probeStartMs = this.#nowMs
   }
 
+  /**
+   * Called when the write and the sync have ended, or failed. The removal of the file counts only if it stalls, because
+   * each of its steps can wait for the event loop too.
+   */
+  onProbeMeasured(): void {
+    this.#probesMs = [...this.#probesMs, this.#probeAgeMs].slice(-PROBE_COUNT)
+    this.#probeStartMs = this.#nowMs
+  }
+
   /** @param error the message of the disk's error; null if there was none. */
   onProbeEnded(error: string | null): void {
-    this.#probesMs = [...this.#probesMs, this.#probeAgeMs].slice(-PROBE_COUNT)
     this.#probeStartMs = null
     if (error !== null) this.#onError(error)
   }

@@ -106,6 +106,7 @@ export class DiskHealth implements DiskConditions {
         await file.write([PROBE_BLOCK], 0)
         await file.datasync()
       } finally {
+        this.#assessment.onProbeMeasured()
         await file.close()
         await fileSystem.remove(path)
       }
