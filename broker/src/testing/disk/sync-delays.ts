@@ -9,6 +9,9 @@ import { promisify } from 'node:util'
 /** A delay that no test outlasts. */
 export const HANG_MS: number = 24 * 3600 * 1000
 
+/** The path also holds from `dist`, which has no copy of the file. */
+const SOURCE = fileURLToPath(new URL('../../../src/testing/disk/sync-delays.c', import.meta.url))
+
 export class SyncDelays implements AsyncDisposable {
   readonly #directory: string
 
@@ -20,8 +23,7 @@ export class SyncDelays implements AsyncDisposable {
   static async install(): Promise<SyncDelays> {
     const directory = await mkdtemp(join(tmpdir(), 'stratalog-sync-delays-'))
     const library = join(directory, 'sync-delays.so')
-    const source = fileURLToPath(new URL('sync-delays.c', import.meta.url))
-    await promisify(execFile)('cc', ['-std=gnu23', '-O2', '-shared', '-fPIC', '-o', library, source])
+    await promisify(execFile)('cc', ['-std=gnu23', '-O2', '-shared', '-fPIC', '-o', library, SOURCE])
     Object.assign(process.env, { LD_PRELOAD: library, SYNC_DELAY_DIRECTORY: directory })
     return new SyncDelays(directory)
   }
