@@ -177,3 +177,19 @@ test('ListConfigResources names topics and brokers', async () => {
   )
   await core.stop()
 })
+
+test('a resource that a request alters twice is rejected, and the others are altered', async () => {
+  const { core, call } = await started()
+  for (const name of ['twice', 'once']) await core.createTopic(name, 1)
+  const configs = [{ name: 'retention.ms', value: '1000', configOperation: SET }]
+  const resources = ['twice', 'once', 'twice'].map((resourceName) => ({ resourceType: TOPIC, resourceName, configs }))
+  const { INVALID_REQUEST, NONE } = KAFKA_ERRORS
+  const incremental = await call(IncrementalAlterConfigs, 1, { resources })
+  for (const { responses } of [incremental, await call(AlterConfigs, 2, { resources })])
+    assert.deepEqual(
+      responses.map(({ errorCode }) => errorCode),
+      [INVALID_REQUEST, NONE, INVALID_REQUEST],
+    )
+  assert.deepEqual([setOn(core, 'twice'), setOn(core, 'once')], [{}, { 'retention.ms': '1000' }])
+  await core.stop()
+})

@@ -132,19 +132,13 @@ async function alterConfigs(
   context: KafkaContext,
   { resources, validateOnly }: AlterConfigsRequest,
 ): Promise<Draft<AlterConfigsResponse>> {
-  const responses = await mapItemResults(
-    resources,
-    async (resource) => {
-      const changes = resource.configs.map(({ name: key, value }) => ({ key, value, operation: 'set' as const }))
-      const { resourceType, resourceName } = resource
-      if (resourceType === TOPIC) await configs.replaceTopicSettings(context, resourceName, changes, validateOnly)
-      else if (resourceType === GROUP) await configs.replaceGroupSettings(context, resourceName, changes, validateOnly)
-      else await configs.replaceBrokerSettings(context, brokerIdOf(resource), changes, validateOnly)
-      return { errorMessage: null, resourceType, resourceName }
-    },
-    errorResult,
-  )
-  return { responses }
+  return await alterEach(resources, async (resource) => {
+    const changes = resource.configs.map(({ name: key, value }) => ({ key, value, operation: 'set' as const }))
+    const { resourceType, resourceName } = resource
+    if (resourceType === TOPIC) await configs.replaceTopicSettings(context, resourceName, changes, validateOnly)
+    else if (resourceType === GROUP) await configs.replaceGroupSettings(context, resourceName, changes, validateOnly)
+    else await configs.replaceBrokerSettings(context, brokerIdOf(resource), changes, validateOnly)
+  })
 }
 
 async function incrementalAlterConfigs(
@@ -152,19 +146,30 @@ async function incrementalAlterConfigs(
   context: KafkaContext,
   { resources, validateOnly }: IncrementalAlterConfigsRequest,
 ): Promise<Draft<IncrementalAlterConfigsResponse>> {
+  return await alterEach(resources, async (resource) => {
+    const changes = resource.configs.map(({ name: key, value, configOperation }) => {
+      const operation = OPERATIONS[configOperation]
+      if (operation === undefined) throw invalidField('config_operation', `there is no operation ${configOperation}`)
+      return { key, value, operation }
+    })
+    const { resourceType, resourceName } = resource
+    if (resourceType === TOPIC) await configs.changeTopicSettings(context, resourceName, changes, validateOnly)
+    else if (resourceType === GROUP) await configs.changeGroupSettings(context, resourceName, changes, validateOnly)
+    else await configs.changeBrokerSettingsIncrementally(context, brokerIdOf(resource), changes, validateOnly)
+  })
+}
+
+/** As in Kafka, a resource that the request names twice is rejected, because its changes would have no order. */
+async function alterEach<Item extends Resource>(resources: readonly Item[], alter: (resource: Item) => Promise<void>) {
+  const keyOf = ({ resourceType, resourceName }: Resource): string => `${resourceType} ${resourceName}`
+  const byKey = Map.groupBy(resources, keyOf)
+  const repeated = invalidField('resources', 'a resource is in the request twice')
   const responses = await mapItemResults(
     resources,
     async (resource) => {
-      const changes = resource.configs.map(({ name: key, value, configOperation }) => {
-        const operation = OPERATIONS[configOperation]
-        if (operation === undefined) throw invalidField('config_operation', `there is no operation ${configOperation}`)
-        return { key, value, operation }
-      })
-      const { resourceType, resourceName } = resource
-      if (resourceType === TOPIC) await configs.changeTopicSettings(context, resourceName, changes, validateOnly)
-      else if (resourceType === GROUP) await configs.changeGroupSettings(context, resourceName, changes, validateOnly)
-      else await configs.changeBrokerSettingsIncrementally(context, brokerIdOf(resource), changes, validateOnly)
-      return { errorMessage: null, resourceType, resourceName }
+      if (byKey.get(keyOf(resource))!.length > 1) throw repeated
+      await alter(resource)
+      return { errorMessage: null, resourceType: resource.resourceType, resourceName: resource.resourceName }
     },
     errorResult,
   )

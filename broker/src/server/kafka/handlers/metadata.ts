@@ -86,7 +86,7 @@ async function metadata(
   const isCutOff = 2 * active.filter(({ isUp }) => isUp).length < active.length
   const reachable = brokers.filter(({ isUp }) => isUp || isCutOff)
   const listed = withoutDiskFaults(reachable, topics, controllerId)
-  if (!listed.some(({ brokerId }) => brokerId === ownId)) sendAway(context, topics)
+  if (!listed.some(({ brokerId }) => brokerId === ownId)) closeOnRepeatedMiss(context, topics)
   return {
     brokers: listed.map(({ brokerId, host, port, rack }) => ({
       nodeId: brokerId,
@@ -124,7 +124,7 @@ function withoutDiskFaults(
  * Closes the connection, by throwing, if the client asks again for a topic that this broker cannot know. It has been
  * told the other brokers, but librdkafka keeps asking the one to which it is connected.
  */
-function sendAway({ connection }: KafkaContext, topics: readonly (LocatedTopic | StratalogError)[]): void {
+function closeOnRepeatedMiss({ connection }: KafkaContext, topics: readonly (LocatedTopic | StratalogError)[]): void {
   // An attempt to create the topic fails with the second code.
   const error = topics.find(
     (topic) => isStratalogError(topic, 'BROKER_NOT_AVAILABLE') || isStratalogError(topic, 'NOT_CONTROLLER'),

@@ -95,6 +95,16 @@ test('ACLs are created, found by filter and deleted, in every version', async ()
   await core.stop()
 })
 
+test('a deletion whose filters overlap in more than 100,000 ACLs is rejected, and deletes nothing', async () => {
+  const { core, call } = await started()
+  const creations = Array.from({ length: 200 }, (_, index) => ({ ...ACL, resourceName: `topic-${index}` }))
+  await call(CreateAcls, 3, { creations })
+  const { filterResults } = await call(DeleteAcls, 3, { filters: Array.from({ length: 600 }, () => EVERY) })
+  assert.ok(filterResults.every(({ errorCode }) => errorCode === KAFKA_ERRORS.INVALID_REQUEST))
+  assert.equal(core.controller.image.security.acls.size, creations.length)
+  await core.stop()
+})
+
 test('an invalid ACL has its own error, and the others are created', async () => {
   const { core, call } = await started()
   const creations = [
