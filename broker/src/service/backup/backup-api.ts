@@ -91,7 +91,8 @@ export class BackupApi {
       const page = await coordinators.sendToPartition(partition, EXPORT_GROUPS, { ...request, after })
       const hasUnknownTopic = ({ state }: GroupStateEntry): boolean =>
         'topicId' in state && !image().topicsById.has(state.topicId)
-      if (page.entries.some(hasUnknownTopic)) await lookup.catchUp()
+      const areTopicsKnown = (): boolean => !page.entries.some(hasUnknownTopic)
+      if (!areTopicsKnown()) await lookup.confirmAbsence(areTopicsKnown, 'a topic of the groups')
       const entries = this.#filterAuthorized(context, page.entries, denied)
       const exported = { entries, deniedGroups: [...denied] }
       if (page.after === null) {
@@ -210,7 +211,8 @@ export class BackupApi {
   /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */
   async #offsetsPartitionCount(): Promise<number> {
     const { image, lookup } = this.#broker
-    if (!image().topicsByName.has(OFFSETS_TOPIC)) await lookup.catchUp()
+    const exists = (): boolean => image().topicsByName.has(OFFSETS_TOPIC)
+    if (!exists()) await lookup.confirmAbsence(exists, `topic ${OFFSETS_TOPIC}`)
     return image().topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 0
   }
 

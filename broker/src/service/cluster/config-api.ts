@@ -45,7 +45,7 @@ export class ConfigApi {
     this.#options = options
     options.requests.serve(BROKER_SETTINGS, async () => {
       // Catch up, so that a client sees a change that it has just made through another broker.
-      await options.lookup.catchUp()
+      await options.lookup.isCurrent()
       return this.#localSettings()
     })
   }

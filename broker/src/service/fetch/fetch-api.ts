@@ -39,7 +39,7 @@ import { MATCH_BYTES_MAX, type SearchRequest, type SearchResponse } from '../rec
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
-import { type TopicLookup, unconfirmedError } from '../topics/topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { BatchFetcher, type BatchRequest, type BatchResponse, type IdlePartitions } from './batch-fetcher.ts'
 import {
   OffsetQueries,
@@ -79,7 +79,7 @@ export interface FetchApiOptions
     Pick<RecordQueriesOptions, 'image' | 'schemas'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
-  readonly lookup: Pick<TopicLookup, 'topic' | 'isCurrent'>
+  readonly lookup: Pick<TopicLookup, 'topic' | 'confirmAbsence'>
   readonly internalTopics: Pick<InternalTopicReads, 'translateResponse'>
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
@@ -239,10 +239,9 @@ export class FetchApi {
         quotas.waitForQuota(quotas.readMeters, context),
       )
     }
-    const isUnknown = ({ topic }: RecordQuery): boolean =>
-      !image().topicsByName.has(topic) && authorizer.authorizationError(topic) === null
-    if (request.queries.some(isUnknown) && !(await lookup.isCurrent()) && request.queries.some(isUnknown))
-      throw unconfirmedError(`topic ${request.queries.find(isUnknown)!.topic}`)
+    const areTopicsKnown = (): boolean =>
+      request.queries.every(({ topic }) => image().topicsByName.has(topic) || authorizer.authorizationError(topic))
+    if (!areTopicsKnown()) await lookup.confirmAbsence(areTopicsKnown, 'the topic')
     const responses = await authorizer.serveAllowed(
       request.queries,
       (queries, hasDeniedQueries, interruption) =>
@@ -270,9 +269,8 @@ export class FetchApi {
     context: RequestContext,
     request: SearchRequest,
   ): Promise<SearchResponse & { readonly warnings: readonly string[] }> {
-    const { quotas, access } = this.#options
-    access.assert(context, 'read', 'topic', request.topic)
-    await this.#options.lookup.topic(request.topic)
+    const { quotas } = this.#options
+    await this.#checkTopic(context, 'read', request.topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const isFiltered = parseFilter(request.filter).some(testsContent)
@@ -296,9 +294,8 @@ export class FetchApi {
     offset: number,
     decodes: boolean,
   ): Promise<RecordDetails> {
-    const { quotas, access } = this.#options
-    access.assert(context, 'read', 'topic', topic)
-    await this.#options.lookup.topic(topic)
+    const { quotas } = this.#options
+    await this.#checkTopic(context, 'read', topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
@@ -316,8 +313,7 @@ export class FetchApi {
 
   /** Streams new records that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
   async follow(context: RequestContext, request: LiveRequest): Promise<LiveRecords> {
-    this.#options.access.assert(context, 'read', 'topic', request.topic)
-    await this.#options.lookup.topic(request.topic)
+    await this.#checkTopic(context, 'read', request.topic)
     const live = new LiveRecords(context, request, this.#liveOptions())
     await live.begin()
     return live
@@ -325,8 +321,7 @@ export class FetchApi {
 
   /** Streams all records from a position. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordTail}. */
   async tail(context: RequestContext, request: TailRequest): Promise<RecordTail> {
-    this.#options.access.assert(context, 'read', 'topic', request.topic)
-    await this.#options.lookup.topic(request.topic)
+    await this.#checkTopic(context, 'read', request.topic)
     const tail = new RecordTail(context, request, this.#liveOptions())
     await tail.begin()
     return tail
@@ -337,8 +332,7 @@ export class FetchApi {
    * Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}.
    */
   async activity(context: RequestContext, topic: string, bucketCount: number): Promise<PartialActivity> {
-    this.#options.access.assert(context, 'describe', 'topic', topic)
-    await this.#options.lookup.topic(topic)
+    await this.#checkTopic(context, 'describe', topic)
     return await this.#queries.activity(topic, bucketCount)
   }
 
@@ -422,6 +416,12 @@ export class FetchApi {
   endWaits(): void {
     this.#records.endWaits()
     this.#batches.endWaits()
+  }
+
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, and those of {@link TopicLookup.topic}. */
+  async #checkTopic(context: RequestContext, operation: 'read' | 'describe', topic: string): Promise<void> {
+    this.#options.access.assert(context, operation, 'topic', topic)
+    await this.#options.lookup.topic(topic)
   }
 
   #liveOptions(): LiveRecordsOptions {

@@ -19,7 +19,6 @@ import { MEMORY_COPIES_PER_RECORD } from '../plain-records/response-memory.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import { assertAuthorized, type RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
-import { unconfirmedError } from '../topics/topic-lookup.ts'
 import { IndexSurvey } from './index-survey.ts'
 import { KEY_OPERATION } from './key-messages.ts'
 import { type AppendRequest, checkKeyRequest, type KeyRequest, type KeyResponse, requestBytes } from './key-request.ts'
@@ -176,10 +175,9 @@ export class KeyApi {
   async #currentTopic(name: string): Promise<TopicImage> {
     const { lookup } = this.#broker
     await lookup.topic(name)
-    const isCurrent = await lookup.isCurrent()
+    await lookup.confirmAbsence(() => this.#knownTopic(name) !== null, `a key index of topic ${name}`)
     const topic = this.#knownTopic(name)
     if (topic !== null) return topic
-    if (!isCurrent) throw unconfirmedError(`a key index of topic ${name}`)
     const hint = `Enable it with \`${cli`topic alter ${name} --set key.index=true`}\`.`
     throw new StratalogError('KEY_INDEX_UNUSABLE', `topic ${name} does not have key.index=true`, { topic: name, hint })
   }

@@ -34,7 +34,7 @@ export function topicViewOf({ image, lookup, controller, topicDefaults }: Servic
     nameOf: (topicId) => image().topicsById.get(topicId)?.name ?? null,
     isRetained: (topicId) => image().retainedTopics.has(topicId),
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
-    tryCatchUp: () => lookup.catchUp(),
+    tryCatchUp: async () => void (await lookup.isCurrent()),
     catchUp: () => coalescedCatchUp.run(),
   }
 }

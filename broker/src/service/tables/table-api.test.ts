@@ -28,7 +28,7 @@ function createApi(assertStarted = (): void => undefined): TableApi {
   return new TableApi({
     access: new AccessControl({ authorization, image, audit: { write: () => undefined } }),
     image,
-    lookup: { catchUp: async () => undefined },
+    lookup: { catchUp: async () => undefined, isCurrent: async () => true, confirmAbsence: async () => undefined },
     assertStarted,
     tables: new TopicTables(image, new Map([['table.location', '/lake/{topic}']])),
     writers: new TableWriters({ monotonicMs: () => 0 }),

@@ -17,7 +17,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import { joinNames } from '../format-text.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import { type TopicLookup, unconfirmedError } from '../topics/topic-lookup.ts'
 import type { ActiveTables } from './active-tables.ts'
 import type { StoredTable } from './table-stores.ts'
 import type { TableWriters } from './table-writers.ts'
@@ -44,7 +44,7 @@ export interface TableSelection<Table> {
 export interface TableApiOptions {
   readonly access: AccessControl
   readonly image: () => MetadataImage
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
+  readonly lookup: Pick<TopicLookup, 'catchUp' | 'isCurrent' | 'confirmAbsence'>
   /** Throws while the broker starts, when its metadata may be incomplete. */
   readonly assertStarted: () => void
   readonly tables: TopicTables
@@ -138,11 +138,12 @@ export class TableApi {
   async load(context: RequestContext, operation: 'read' | 'describe', name: string): Promise<StoredTable> {
     const { access, assertStarted, image, lookup, tables, load } = this.#options
     assertStarted()
-    if (!tables.all().has(name) || !access.allows(context, 'describe', 'topic', name)) await lookup.catchUp()
+    const isVisible = tables.all().has(name) && access.allows(context, 'describe', 'topic', name)
+    const isCurrent = isVisible || (await lookup.isCurrent())
     const topic = this.#topicIgnoringCase(context, name)
     access.assert(context, operation, 'topic', topic)
     const table = tables.all().get(topic)
-    if (table === undefined) throw noTableError(image(), topic)
+    if (table === undefined) throw isCurrent ? noTableError(image(), topic) : unconfirmedError(`table ${topic}`)
     return await (await load()).loader.load(table)
   }
 
@@ -161,7 +162,8 @@ export class TableApi {
     if (topics.length === 0) {
       return { tables: [...tables.all().values()].filter(({ topic }) => isAllowed(topic)), rejected: [] }
     }
-    if (topics.some((topic) => !tables.all().has(topic) && isAllowed(topic))) await lookup.catchUp()
+    const areKnown = (): boolean => topics.every((topic) => tables.all().has(topic) || !isAllowed(topic))
+    if (!areKnown()) await lookup.confirmAbsence(areKnown, 'the table')
     const selection = { tables: [] as TopicTable[], rejected: [] as RejectedTable[] }
     for (const topic of new Set(topics)) {
       const found =

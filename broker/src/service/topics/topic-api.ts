@@ -3,7 +3,6 @@
 import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import { blocksWrites } from '../../cluster/disk-assessment.ts'
 import { isCompacted } from '../../config/partition-config.ts'
 import {
   describeTopicConfig,
@@ -325,8 +324,7 @@ export class TopicApi {
   async describe(context: RequestContext, filter: TopicFilter): Promise<TopicsDescription> {
     const { controller, lookup, access, cluster } = this.#broker
     // A broker applies no metadata that it cannot store, so its list could be of any age.
-    if (filter.topics.length === 0 && blocksWrites(cluster.diskFault) && !(await lookup.isCurrent()))
-      throw unconfirmedError('another topic')
+    if (filter.topics.length === 0 && cluster.diskFault !== null) await lookup.catchUp()
     const isMissing = (name: string): boolean =>
       !controller().image.topicsByName.has(name) && access.allows(context, 'describe', 'topic', name)
     const isCurrent = filter.wantsCurrent || filter.topics.some(isMissing) ? await lookup.isCurrent() : true

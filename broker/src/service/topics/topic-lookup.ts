@@ -12,12 +12,14 @@ import { orThrow } from '../../runtime/result-or-error.ts'
 
 export class TopicLookup {
   readonly #image: () => MetadataImage
+  readonly #cluster: Pick<ClusterView, 'diskFault'>
   readonly #catchUpTask: CoalescedTask
   /** The result of the latest attempt to catch up. */
   #isCurrent = false
 
-  constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUpMetadata'>) {
+  constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUpMetadata' | 'diskFault'>) {
     this.#image = image
+    this.#cluster = cluster
     this.#catchUpTask = new CoalescedTask(async () => {
       this.#isCurrent = await cluster.catchUpMetadata()
     })
@@ -26,7 +28,7 @@ export class TopicLookup {
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   async topic(name: string): Promise<TopicImage> {
     const exists = (): boolean => this.#image().topicsByName.has(name)
-    if (!exists()) await this.#confirmAbsence(exists, `topic ${name}`)
+    if (!exists()) await this.confirmAbsence(exists, `topic ${name}`)
     return orThrow(findTopic(this.#image(), name))
   }
 
@@ -36,33 +38,40 @@ export class TopicLookup {
    */
   async topicOfId(topicId: string): Promise<TopicImage> {
     const exists = (): boolean => this.#image().topicsById.has(topicId)
-    if (!exists()) await this.#confirmAbsence(exists, `a topic with id ${topicId}`)
+    if (!exists()) await this.confirmAbsence(exists, `a topic with id ${topicId}`)
     return orThrow(this.#image().topicsById.get(topicId) ?? unknownTopicId(topicId))
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   async partition(name: string, partition: number): Promise<PartitionImage & { readonly topicId: string }> {
     const exists = (): boolean => partition < (this.#image().topicsByName.get(name)?.partitions.length ?? 0)
-    if (!exists()) await this.#confirmAbsence(exists, `partition ${partition} of topic ${name}`)
+    if (!exists()) await this.confirmAbsence(exists, `partition ${partition} of topic ${name}`)
     const topic = orThrow(findTopic(this.#image(), name))
     return { ...orThrow(findPartition(topic, partition)), topicId: topic.topicId }
   }
 
   /**
-   * Waits until this broker has applied all metadata committed before the call, or gives up after about a second.
-   * Concurrent calls are coalesced: at most one controller request is in flight and one is queued.
+   * Waits until this broker has applied all metadata committed before the call, and returns false if that takes more
+   * than about a second. Concurrent calls are coalesced: at most one controller request is in flight and one is queued.
    */
-  catchUp(): Promise<void> {
-    return this.#catchUpTask.run()
-  }
-
-  /** Like {@link catchUp}, but returns whether this broker has caught up. */
   async isCurrent(): Promise<boolean> {
-    await this.catchUp()
+    await this.#catchUpTask.run()
     return this.#isCurrent
   }
 
-  async #confirmAbsence(exists: () => boolean, subject: string): Promise<void> {
+  /**
+   * Like {@link isCurrent}, for a request that the local metadata can serve while there is no active controller.
+   * Errors: BROKER_NOT_AVAILABLE if this broker's disk keeps it behind, because the other brokers then know more.
+   */
+  async catchUp(): Promise<void> {
+    if (!(await this.isCurrent()) && this.#cluster.diskFault !== null) throw unconfirmedError('newer metadata')
+  }
+
+  /**
+   * Catches up before something is reported as missing.
+   * Errors: BROKER_NOT_AVAILABLE if that fails and it is still missing.
+   */
+  async confirmAbsence(exists: () => boolean, subject: string): Promise<void> {
     if (!(await this.isCurrent()) && !exists()) throw unconfirmedError(subject)
   }
 }

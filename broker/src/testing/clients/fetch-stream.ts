@@ -199,7 +199,7 @@ export function openFetchStream(
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
     lookup: {
-      isCurrent: async () => true,
+      confirmAbsence: async () => undefined,
       topic: () => Promise.reject(new StratalogError('UNKNOWN_TOPIC_OR_PARTITION')),
     },
     schemas: { recordRegistry: null, load: () => Promise.reject(new StratalogError('SHUTTING_DOWN')) },
