@@ -1,7 +1,14 @@
 /** The kinds of outage that disk-outage.ts causes, and the choice of one for a seed. */
 import { Random } from 'raft-ts/testing'
 
-export const DISK_OUTAGE_KINDS = ['hangs', 'crawls', 'refuses-writes', 'all-crawl', 'hangs-and-loses-power'] as const
+export const DISK_OUTAGE_KINDS = [
+  'hangs',
+  'crawls',
+  'refuses-writes',
+  'fails-reads',
+  'all-crawl',
+  'hangs-and-loses-power',
+] as const
 
 export type DiskOutageKind = (typeof DISK_OUTAGE_KINDS)[number]
 

@@ -1,5 +1,5 @@
 /**
- * Makes one disk of a healthy cluster hang, crawl or refuse writes, and checks that the cluster works around it. If all
+ * Makes one disk of a healthy cluster hang, crawl, or fail writes or reads, and checks that the cluster works around it. If all
  * disks crawl instead, none may count as having a fault.
  */
 import type { Random } from 'raft-ts/testing'
@@ -44,6 +44,7 @@ export class DiskOutage {
     world.addTrace(null, () => `---- disk outage of ${affected.map(({ id }) => id)}: ${kind}`)
     for (const { disk } of affected) {
       if (kind === 'refuses-writes') disk.fill(0)
+      else if (kind === 'fails-reads') disk.failReads()
       else if (kind === 'crawls' || kind === 'all-crawl') disk.outage = { syncMs: CRAWLING_SYNC_MS }
       else disk.outage = { hangsUntilMs: world.now + OUTAGE_MS + BOUND_MS }
     }
@@ -66,6 +67,7 @@ export class DiskOutage {
     const isEquallySlow = this.#coverage.kind === 'all-crawl'
     while (world.now < startMs + OUTAGE_MS && world.violation === null) {
       const nextMs = world.now + WRITE_EVERY_MS
+      if (this.#coverage.kind === 'fails-reads') this.#readFromDisk()
       await this.#writeEverything(isEquallySlow ? OUTAGE_MS : BOUND_MS)
       await world.run(() => world.now >= nextMs)
       const faulty = this.#cluster.running().filter(({ core }) => core?.status.diskFault)
@@ -78,6 +80,16 @@ export class DiskOutage {
           `broker ${this.#victim.id} leads ${this.#victim.leaderCount()} partitions`,
         )
     }
+  }
+
+  /** Reads old records, as a consumer that is catching up does. */
+  #readFromDisk(): void {
+    const victim = this.#victim
+    victim.process?.runEvent(() => {
+      victim.core!.releaseCaches()
+      for (const partition of victim.partitions())
+        partition.readCommitted(partition.bounds().logStartOffset, 1).catch(() => undefined)
+    })
   }
 
   /** Writes to every partition and to the metadata log. */

@@ -26,10 +26,9 @@ export class SimCluster {
   schemas: SchemaEnvironment | null = null
   /** Whether the fault phase is over. */
   isHealed = false
+  diskOutageCoverage: DiskOutageCoverage | null = null
 
-  /** @param bucket that of an earlier cluster. Default: an empty one. */ diskOutageCoverage: DiskOutageCoverage | null =
-    null
-
+  /** @param bucket that of an earlier cluster. Default: an empty one. */
   constructor(world: World, options: BrokerSimOptions, observer: Observer, bucket?: SimBucket) {
     this.world = world
     this.options = options

@@ -120,6 +120,12 @@ export class SimDisk {
     this.#storeFullRate = this.#storeRandom.pick([0.5, 1])
   }
 
+  /** Makes every read fail with EIO. */
+  failReads(): void {
+    this.failingOperation = 'read'
+    this.failingRate = 1
+  }
+
   clearDiskFull(): void {
     this.fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
     this.fileSystem.resizeDisk(Number.POSITIVE_INFINITY)

@@ -60,6 +60,14 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     outage('refuses-writes'),
   ),
   defineMutant(
+    'ignores-failed-reads',
+    'this project (disk-assessment.ts)',
+    ASSESSMENT,
+    'this.#writeFault() ?? this.#readFault()',
+    'this.#writeFault()',
+    outage('fails-reads'),
+  ),
+  defineMutant(
     'blames-a-disk-when-all-are-slow',
     'this project (disk-assessment.ts)',
     ASSESSMENT,
