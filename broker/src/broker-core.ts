@@ -209,6 +209,11 @@ export class BrokerCore {
     this.#options.network.announcePause(forMs)
   }
 
+  /** See {@link DiskHealth.unlessHung}. */
+  unlessDiskHangs(shutdown: Promise<void>): Promise<void> {
+    return this.#resources.diskHealth.unlessHung(shutdown)
+  }
+
   /** Stops cleanly: acknowledged records are on disk and the logs are closed. */
   async close(): Promise<void> {
     this.#options.store.stopRetrying()

@@ -228,6 +228,7 @@ export class Broker {
   /**
    * Stops cleanly: acknowledged records are on disk, the logs are closed and the data directory is unlocked. Further
    * calls wait for the first one.
+   * Errors: STORAGE_ERROR if the disk hangs. The shutdown then continues whenever the disk does.
    */
   stop(options: StopOptions = {}): Promise<void> {
     this.#stopping ??= this.#stop(options.graceMs ?? this.config.settings['shutdown.grace.ms'], true)
@@ -244,14 +245,11 @@ export class Broker {
   async #stop(graceMs: number, isClusterMember: boolean): Promise<void> {
     const startedMs = performance.now()
     this.logger.info({ graceMs }, 'stopping')
-    const diskFault = this.#core.clients.cluster.diskFaultText
-    if (diskFault !== null)
-      this.logger.warn({ diskFault }, 'the stop waits for the disk; killing the broker loses no acknowledged record')
     if (isClusterMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_TIMEOUT_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
     if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not finish within the grace period; closing them')
     await this.#server.stop(Math.max(0, graceMs - (performance.now() - startedMs)))
-    await this.#teardown.run()
+    await this.#core.unlessDiskHangs(this.#teardown.run())
     this.logger.info({ tookMs: Math.round(performance.now() - startedMs) }, 'stopped')
   }
 }

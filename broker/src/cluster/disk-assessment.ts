@@ -40,7 +40,7 @@ const PROBE_COUNT = 3
 /** One probe that takes this long suffices. */
 const STALLED_MS = 2000
 /** An operation that takes this long is a fault, whatever the probes and the peers show. */
-const HUNG_MS = 10_000
+export const HUNG_MS = 10_000
 /** A peer's disk is much faster if its probes take at most this part of the time. */
 const FASTER_FRACTION = 1 / 4
 /** Errors are a fault once they have lasted this long, with gaps of at most {@link ERROR_GAP_MS}. */
@@ -53,8 +53,10 @@ const REPORT_VALID_MS = 3000
 /** Assumed for a peer whose release does not probe: a working disk, which is faster only than a very slow one. */
 export const ASSUMED_READING: DiskReading = { latencyMs: SLOW_MS - 1, hasErrors: false }
 
-/** What the caller must start after a tick. */
+/** What the caller must do after a tick. */
 export interface DiskChecks {
+  /** Whether an operation is late, so that the next one may hang. */
+  readonly isLate: boolean
   readonly startsProbe: boolean
   readonly asksPeers: boolean
 }
@@ -125,7 +127,7 @@ export class DiskAssessment {
       this.#nextProbeMs = nowMs + CHECK_INTERVAL_MS
     }
     if (asksPeers) this.#nextRequestMs = nowMs + CHECK_INTERVAL_MS
-    return { startsProbe, asksPeers }
+    return { isLate: isLate || this.#oldestReadMs >= LATE_MS, startsProbe, asksPeers }
   }
 
   /** The time until the probe's file is open does not count, because it can include a wait for the event loop. */

@@ -6,14 +6,14 @@
  * (eligible-leaders.ts), and campaigns last (replication/campaign-policy.ts).
  */
 import { join } from 'node:path'
-import { isStratalogError, messageOf } from '@stratalog/proto'
+import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { isUnknownRequest } from '../peer/peer-requests.ts'
 import type { DiskCondition, DiskConditions } from '../replication/raft-group-types.ts'
 import type { DiskWatch } from '../storage/disk-watch.ts'
 import { shortageOf } from '../storage/file-system.ts'
 import type { ClusterDiskSpace, ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
 import type { ReportedDiskFault } from './cluster-types.ts'
-import { ASSUMED_READING, blocksWrites, DISK_TICK_MS, DiskAssessment } from './disk-assessment.ts'
+import { ASSUMED_READING, blocksWrites, DISK_TICK_MS, DiskAssessment, HUNG_MS } from './disk-assessment.ts'
 import { DISK_CHECK } from './peer-requests.ts'
 
 export interface DiskHealthOptions extends Omit<ClusterDiskSpaceOptions, 'reserveBytes' | 'brokerCount'> {
@@ -24,6 +24,9 @@ export interface DiskHealthOptions extends Omit<ClusterDiskSpaceOptions, 'reserv
 /** Exists only during a probe. It is created each time, so that a probe needs new space. */
 const PROBE_FILE = 'disk-probe'
 const PROBE_BLOCK = Buffer.alloc(4096, 1)
+
+/** Longer than the interval between ticks, also on a busy event loop. */
+const BLOCKING_EXPECTED_MS = 1000
 
 const HINT = 'Check the volume and the kernel log; see StratalogDiskFault in docs/runbook.md.'
 
@@ -37,6 +40,7 @@ export class DiskHealth implements DiskConditions {
   readonly #assessment = new DiskAssessment()
   /** When the fault began, in ms since 1970; null without one. */
   #sinceMs: number | null = null
+  #stopTicks = (): void => undefined
 
   constructor(options: DiskHealthOptions) {
     this.#options = options
@@ -48,7 +52,31 @@ export class DiskHealth implements DiskConditions {
 
   /** Returns a function that stops the checks. */
   start(): () => void {
-    return this.#options.clock.every(DISK_TICK_MS, () => this.#tick())
+    this.#stopTicks = this.#options.clock.every(DISK_TICK_MS, () => this.#tick())
+    return this.#stopTicks
+  }
+
+  /**
+   * Ends the checks, and waits for the broker's shutdown.
+   * Errors: STORAGE_ERROR as soon as the disk hangs, because the shutdown would then never complete.
+   */
+  async unlessHung(shutdown: Promise<void>): Promise<void> {
+    const { clock, diskWatch, directory } = this.#options
+    const hang = Promise.withResolvers<never>()
+    this.#stopTicks()
+    // The age of an operation says too little here, because thousands of logs queue their last syncs at once.
+    let { endedCount } = diskWatch
+    let stalledMs = 0
+    const stopWatching = clock.every(DISK_TICK_MS, () => {
+      const { oldestTicks, oldestReadTicks } = diskWatch.tick()
+      const isStalled = oldestTicks + oldestReadTicks > 0 && diskWatch.endedCount === endedCount
+      stalledMs = isStalled ? stalledMs + DISK_TICK_MS : 0
+      endedCount = diskWatch.endedCount
+      if (stalledMs < HUNG_MS) return
+      const text = `the broker cannot close its files, because its disk at ${directory} hangs`
+      hang.reject(new StratalogError('STORAGE_ERROR', text, { hint: HINT }))
+    })
+    await Promise.race([shutdown, hang.promise]).finally(stopWatching)
   }
 
   /** The fault of this broker's disk, or null. */
@@ -75,9 +103,12 @@ export class DiskHealth implements DiskConditions {
   }
 
   #tick(): void {
-    const { brokerId, diskWatch, diskSpace, onChange } = this.#options
+    const { brokerId, diskWatch, diskSpace, fileSystem, onChange } = this.#options
     const previousKind = this.#assessment.fault?.kind
-    const { startsProbe, asksPeers } = this.#assessment.tick(diskWatch.tick(), !diskSpace.acceptsRecords(brokerId))
+    const isFull = !diskSpace.acceptsRecords(brokerId)
+    const { isLate, startsProbe, asksPeers } = this.#assessment.tick(diskWatch.tick(), isFull)
+    // Once a device hangs, the kernel soon blocks even calls that only touch the page cache, such as a probe's open.
+    if (isLate) fileSystem.expectBlocking?.(BLOCKING_EXPECTED_MS)
     if (this.hasFault(brokerId) !== (this.#sinceMs !== null)) this.#recordTransition()
     if (this.#assessment.fault?.kind !== previousKind) onChange()
     if (startsProbe) void this.#probe()

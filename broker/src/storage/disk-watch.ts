@@ -30,6 +30,7 @@ interface Cohort {
 const WATCHED_SYNC_BYTES_MAX = 32 * 1024 * 1024
 
 class InFlightOperations {
+  endedCount = 0
   readonly #onError: (error: unknown) => void
   #current: Cohort = { tick: 0, inFlightCount: 0 }
   /** Oldest first. */
@@ -43,9 +44,9 @@ class InFlightOperations {
     const cohort = this.#current
     cohort.inFlightCount++
     operation.then(
-      () => cohort.inFlightCount--,
+      () => this.#end(cohort),
       (error: unknown) => {
-        cohort.inFlightCount--
+        this.#end(cohort)
         this.#onError(error)
       },
     )
@@ -59,6 +60,11 @@ class InFlightOperations {
     this.#current = { tick, inFlightCount: 0 }
     return tick - (this.#earlier[0]?.tick ?? tick)
   }
+
+  #end(cohort: Cohort): void {
+    cohort.inFlightCount--
+    this.endedCount++
+  }
 }
 
 export class DiskWatch {
@@ -69,6 +75,11 @@ export class DiskWatch {
   #hasFailed = false
   #spaceError: string | null = null
   #readError: string | null = null
+
+  /** The operations that have succeeded or failed so far. */
+  get endedCount(): number {
+    return this.#changes.endedCount + this.#reads.endedCount
+  }
 
   /** Tracks the operation until it settles, and returns it. */
   watch<T>(operation: Promise<T>): Promise<T> {
@@ -109,6 +120,7 @@ export function watchedFileSystem(fileSystem: FileSystem, disk: DiskWatch): File
       return fileSystem.queuesSyncs ?? false
     },
     dropPages: fileSystem.dropPages,
+    expectBlocking: (forMs) => fileSystem.expectBlocking?.(forMs),
     open: async (path, options) => new WatchedFile(await disk.watch(fileSystem.open(path, options)), disk),
     makeDirectory: (path) => disk.watch(fileSystem.makeDirectory(path)),
     rename: (from, to) => disk.watch(fileSystem.rename(from, to)),

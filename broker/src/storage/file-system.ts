@@ -84,6 +84,8 @@ export interface FileSystem {
   /** The free and total space of the disk that holds `path`. Null or absent if unknown. */
   space?(path: string): Promise<DiskSpace | null>
   readonly dropPages?: DropPages | undefined
+  /** Keeps all calls off the calling thread for a while, and sets `writesBlock`, because the disk may hang. */
+  expectBlocking?(forMs: number): void
 }
 
 /**

@@ -94,3 +94,17 @@ test('after a write has blocked, writes and calls avoid the main thread for a mu
   nowMs += 1
   assert.equal(io.writesBlock, false)
 })
+
+test('while the disk is expected to block, no call runs on the main thread', async () => {
+  let nowMs = 0
+  const io = new InlineIo({ nowMs: () => nowMs, nextTurn: (task) => queueMicrotask(task) })
+  const where = (): Promise<string> =>
+    io.run(
+      () => 'at once',
+      async () => 'in the pool',
+    )
+  io.expectBlocking(1000)
+  assert.deepEqual([await where(), io.writesBlock], ['in the pool', true])
+  nowMs = 1000
+  assert.deepEqual([await where(), io.writesBlock], ['at once', false])
+})

@@ -71,11 +71,15 @@ export class InlineIo {
     write()
     const endMs = this.#nowMs()
     if (endMs - startMs < BLOCKED_WRITE_MS) return
-    const periodMs = Math.min(BLOCKED_PERIOD_MAX_MS, BLOCKED_WRITE_FACTOR * (endMs - startMs))
-    this.#writesBlockUntilMs = Math.max(this.#writesBlockUntilMs, endMs + periodMs)
+    this.expectBlocking(Math.min(BLOCKED_PERIOD_MAX_MS, BLOCKED_WRITE_FACTOR * (endMs - startMs)))
   }
 
-  /** Whether a synchronous write has recently blocked. */
+  /** Moves writes and all other calls to the thread pool for a while. */
+  expectBlocking(forMs: number): void {
+    this.#writesBlockUntilMs = Math.max(this.#writesBlockUntilMs, this.#nowMs() + forMs)
+  }
+
+  /** Whether a synchronous write has recently blocked, or is expected to. */
   get writesBlock(): boolean {
     if (this.#writesBlockUntilMs !== 0 && this.#nowMs() >= this.#writesBlockUntilMs) this.#writesBlockUntilMs = 0
     return this.#writesBlockUntilMs !== 0

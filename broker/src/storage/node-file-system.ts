@@ -78,6 +78,11 @@ export class NodeFileSystem implements FileSystem {
     return this.#syncs !== null
   }
 
+  expectBlocking(forMs: number): void {
+    inlineIo.expectBlocking(forMs)
+    LOOKUP_IO.expectBlocking(forMs)
+  }
+
   open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
     const open = (): Promise<FileHandle> =>
       this.#open(path, openFlags(options), options.syncsSeparately === true ? null : this.#syncs)

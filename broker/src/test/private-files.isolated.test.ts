@@ -48,7 +48,7 @@ test('a new or existing data directory gets mode 700, and the umask is unchanged
   assert.equal(process.umask(0o022), 0o022)
 })
 
-test('a group that was given the directory reads the records, but no password verifiers', WITH_MODES, async (t) => {
+test('a group with access to the directory can read records, but no password verifiers', WITH_MODES, async (t) => {
   const dataDir = directoryWith(t, 0o750)
   await writeRecords(t, dataDir)
   const segments = readableSegments(dataDir, GROUP_SHIFT)
@@ -83,7 +83,7 @@ test('on a volume of another user, the broker starts and restricts its own files
   }
 })
 
-test('a start restricts an existing bucket, and leaves foreign files beside it alone', WITH_MODES, async (t) => {
+test('a start restricts an existing bucket, but not unrelated files beside it', WITH_MODES, async (t) => {
   for (const isShared of [false, true]) {
     const bucket = directoryWith(t, 0o755)
     mkdirSync(join(bucket, 'cluster-id', 'topics'), { recursive: true })

@@ -146,7 +146,12 @@ async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal:
   // SIGHUP reloads certificates. If a terminal is attached, ShutdownSignal also treats it as a request to stop.
   process.on('SIGHUP', () => void broker.reloadCertificates())
   const removal = await Promise.race([stopped, broker.removed])
-  await broker.stop()
+  await broker.stop().catch((error: unknown) => {
+    if (!isStratalogError(error, 'STORAGE_ERROR')) throw error
+    broker.logger.fatal({ hint: error.hint }, `${error.message}; the process ends as in a crash`)
+    // A normal exit waits for the threads that the disk blocks.
+    process.kill(process.pid, 'SIGKILL')
+  })
   if (removal !== null) throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint)
 }
 

@@ -70,6 +70,8 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   const post = { method: 'POST', body: { records: [{ value: 'v' }] } }
   assert.equal((await requestHttp(address, '/v1/topics/last/records', post)).status, 503)
   assert.equal((await requestHttp(address, '/v1/topics/last/records?limit=1')).status, 503)
+  for (const path of ['/v1/queues', '/v1/tables', '/v1/tables/last', '/v1/deleted-topics'])
+    assert.equal((await requestHttp(address, path)).status, 503, path)
   await assert.rejects(kafka.call(Metadata, 12, { topics: [{ name: 'last' }] }))
 
   const title = `The disk of broker ${brokerId} at ${dataDir} hangs`
@@ -95,4 +97,11 @@ test('a hung disk stops nothing that has other replicas, and is named', { timeou
   await eventually(async () => assert.ok((await leaderIds()).includes(brokerId)))
   await eventually(() => succeeds('cluster health'))
   assert.equal((await requestHttp(address, '/readyz')).status, 200)
+
+  // A shutdown does not wait for the disk for ever.
+  await delays.set(pid, HANG_MS)
+  await write(cluster.bootstrap)
+  process.kill(pid, 'SIGTERM')
+  assert.match(await cluster.broker(brokerId).exited, /SIGKILL/)
+  await write(otherAddress)
 })
