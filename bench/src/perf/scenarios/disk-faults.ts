@@ -1,6 +1,6 @@
 /**
  * The scenario `disk-faults`: records are written at a fixed rate, and groups commit offsets, while the syncs of one
- * broker are first slow and later hang. That broker is the active controller each time, which is the worst choice.
+ * broker first hang and later are slow. That broker is the active controller each time, which is the worst choice.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HANG_MS, SyncDelays } from '@stratalog/broker/testing'
@@ -62,14 +62,16 @@ class DiskFaultTurn {
   async measure(measuredMs: number): Promise<ContenderSample[]> {
     const { slowSyncMs } = this.#parameters
     await this.#load(SETTLE_MS)
+    const [hung, metadataChangeMilliseconds] = await this.#withDelay(HANG_MS, () =>
+      Promise.all([this.#load(HANG_DURATION_MS), this.#timeMetadataChange()]),
+    )
+    // The healthy case comes this late because a new cluster is slower, which would flatter the ratio.
+    await this.#load(SETTLE_MS)
     const healthy = await this.#load(measuredMs)
     const [onset, slow] = await this.#withDelay(slowSyncMs, async () => [
       await this.#load(SETTLE_MS),
       await this.#load(measuredMs),
     ])
-    const [hung, metadataChangeMilliseconds] = await this.#withDelay(HANG_MS, () =>
-      Promise.all([this.#load(HANG_DURATION_MS), this.#timeMetadataChange()]),
-    )
     const p99RatioToHealthy = slow.worstPartitionP99Microseconds / healthy.worstPartitionP99Microseconds
     return [
       { cell: 'healthy', figures: healthy },
