@@ -138,7 +138,7 @@ function limitsOf({ codec }: BatchHeader, rules: BatchRules): Candidate['limits'
 function checkRecords(candidate: Candidate): HeaderOrError | Promise<HeaderOrError> {
   const { batch, header, limits } = candidate
   const isCompressed = header.codec !== 'none'
-  if (!isCompressed && passesQuickCheck(candidate)) return header
+  if (!isCompressed && passesQuickCheck(candidate, batch, RECORD_BATCH_OVERHEAD_BYTES)) return header
   const reader = isCompressed ? decompressInline(batch) : decodeBatchSync(batch)
   if (reader === null) {
     return withDecompressed(batch, (records) => checkAll(candidate, records), candidate.decompressedBytesMax).then(
@@ -146,16 +146,22 @@ function checkRecords(candidate: Candidate): HeaderOrError | Promise<HeaderOrErr
       (error: unknown) => unreadableRecordsError(error, candidate.partitionName),
     )
   }
+  if (isCompressed && passesQuickCheck(candidate, reader.section, 0)) return header
   const check = new RecordCheck(reader, limits)
-  if (check.run(RECORDS_PER_STEP_MAX)) return applyCheckResult(candidate, check) ?? header
+  // Decompressed records do not outlast this call, and are too few to need several steps.
+  if (check.run(isCompressed ? NO_LIMIT : RECORDS_PER_STEP_MAX)) return applyCheckResult(candidate, check) ?? header
   return finishCheck(check).then(() => applyCheckResult(candidate, check) ?? header)
 }
 
-/** Fast path for uncompressed batches. False means that the full check is needed, not that the batch is invalid. */
-function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
+/**
+ * The fast path. False means that the full check is needed, not that the batch is invalid.
+ * @param records holds the uncompressed records, from `start` to its end.
+ */
+function passesQuickCheck({ header, limits }: Candidate, records: Buffer, start: number): boolean {
   const { recordCount, maxTimestamp } = header
   if (recordCount > RECORDS_PER_STEP_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
-  return limits.keys === null && skimRecords(batch, header, limits.needsKeys) === maxTimestamp
+  if (limits.keys !== null || records.length > limits.recordBytesMax) return false
+  return skimRecords(records, start, header, limits.needsKeys) === maxTimestamp
 }
 
 /** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */

@@ -22,7 +22,7 @@ const BUDGET_BYTES = 64 * 1024 * 1024
 
 const MEMORY = new MemoryLeases(BUDGET_BYTES)
 
-/** Returns null unless the batch is small, and its compression is valid. */
+/** Returns null unless the batch is small, and its compression is valid. The next call overwrites the records. */
 export function decompressInline(batch: Buffer): RecordReader | null {
   return batch.length <= INLINE_BYTES_MAX ? tryDecodeClientBatchSync(batch, INLINE_OUTPUT_BYTES_MAX) : null
 }

@@ -45,6 +45,13 @@ export function decompressSync(
   return codec === 'none' ? input : CODECS[codec]().decompressSync(input, maxBytes)
 }
 
+/** See {@link BlockCodec.decompressBorrowed}. */
+export function decompressBorrowed(codec: CompressionName, input: Buffer, maxBytes: number): Buffer | null {
+  if (codec === 'none') return input
+  const { decompressBorrowed, decompressSync } = CODECS[codec]()
+  return (decompressBorrowed ?? decompressSync)(input, maxBytes)
+}
+
 /** Like {@link decompressSync}, in the thread pool; `input` must not change until the promise settles. */
 export async function decompress(
   codec: CompressionName,

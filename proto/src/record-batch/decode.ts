@@ -1,7 +1,7 @@
 /** Reads the records of a batch, decompressed if need be. The CRC is not verified (see `verifyBatchCrc`). */
 import { isStratalogError } from '../stratalog-error.ts'
 import { checkClientFraming, checkUsualFraming } from './client-framing.ts'
-import { DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
+import { DECOMPRESSED_BYTES_MAX, decompress, decompressBorrowed, decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { type BatchHeader, readBatchHeader } from './header.ts'
 import { RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
@@ -48,14 +48,17 @@ export async function decodeClientBatch(batch: Buffer, options: DecodeOptions = 
   return new RecordReader(header, recordBytes, 0, recordBytes.length)
 }
 
-/** Like {@link decodeClientBatch}, on the calling thread. Returns null if only that function can tell the result. */
+/**
+ * Like {@link decodeClientBatch}, on the calling thread. Returns null if only that function can tell the result. The
+ * records of a compressed batch are valid only until the next decompression.
+ */
 export function tryDecodeClientBatchSync(batch: Buffer, maxDecompressedBytes: number): RecordReader | null {
   try {
     const header = readBatchHeader(batch, 0)
     const { start, end } = recordsRange(batch, 0, header)
     const compressed = batch.subarray(start, end)
-    const recordBytes = decompressSync(header.codec, compressed, maxDecompressedBytes)
-    if (!checkUsualFraming(header.codec, compressed, recordBytes.length)) return null
+    const recordBytes = decompressBorrowed(header.codec, compressed, maxDecompressedBytes)
+    if (recordBytes === null || !checkUsualFraming(header.codec, compressed, recordBytes.length)) return null
     return new RecordReader(header, recordBytes, 0, recordBytes.length)
   } catch (error) {
     if (isStratalogError(error)) return null

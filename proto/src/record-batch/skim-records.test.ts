@@ -29,7 +29,7 @@ test('property: valid records without headers are recognised', async () => {
       const batch = batchOf(given)
       const isPlain = given.every(({ key, hasHeader }) => !hasHeader && (key !== null || !needsKeys))
       const greatest = Math.max(...given.map(({ timestamp }) => timestamp))
-      assert.equal(skimRecords(batch, readBatchHeader(batch, 0), needsKeys), isPlain ? greatest : null)
+      assert.equal(skimRecords(batch, 61, readBatchHeader(batch, 0), needsKeys), isPlain ? greatest : null)
     }),
   )
 })
@@ -44,7 +44,7 @@ test('property: after any mutation, skimming accepts nothing that the full check
       (given, changes, needsKeys) => {
         const batch = batchOf(given.map((record) => ({ ...record, hasHeader: false })))
         for (const [place, byte] of changes) batch[61 + Math.floor(place * (batch.length - 61))] = byte
-        const found = skimRecords(batch, readBatchHeader(batch, 0), needsKeys)
+        const found = skimRecords(batch, 61, readBatchHeader(batch, 0), needsKeys)
         if (found === null) return
         const check = new RecordCheck(decodeBatchSync(batch), { needsKeys })
         assert.ok(check.run())

@@ -1,12 +1,11 @@
 /**
- * A fast path for validating uncompressed records. It accepts simple, clearly valid records several times faster than
+ * A fast path for validating records. It accepts simple, clearly valid records several times faster than
  * RecordCheck. All other records fall back to RecordCheck.
  */
-import { NO_TIMESTAMP, RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
+import { NO_TIMESTAMP } from './layout.ts'
 
 /** The fields of the batch header that the check needs. */
 export interface SkimmedBatch {
-  readonly sizeBytes: number
   readonly baseTimestamp: number
   readonly recordCount: number
 }
@@ -17,11 +16,13 @@ const LAST_SHIFT = 21
 /**
  * Returns the largest timestamp of the records, whose offsets must be consecutive. Returns null if any record has
  * headers, lacks a required key, or is not clearly valid.
+ * @param batch holds the uncompressed records, from `start` to its end.
  */
-export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: boolean): number | null {
-  const { sizeBytes, baseTimestamp, recordCount } = header
+export function skimRecords(batch: Buffer, start: number, header: SkimmedBatch, needsKeys: boolean): number | null {
+  const { baseTimestamp, recordCount } = header
+  const sizeBytes = batch.length
   let greatestDelta = Number.NEGATIVE_INFINITY
-  let at = RECORD_BATCH_OVERHEAD_BYTES
+  let at = start
   for (let index = 0; index < recordCount; index++) {
     // Each inner loop reads a zigzag varint. Reads need no bounds check: a read past the end of the batch yields
     // undefined, and the position checks at the end of the record or batch then fail.

@@ -14,6 +14,11 @@ export interface BlockCodec {
   /** Errors: CORRUPT_MESSAGE for malformed input, and as soon as the output would exceed `maxBytes`. */
   decompressSync(input: Buffer, maxBytes: number): Buffer
   decompress(input: Buffer, maxBytes: number): Promise<Buffer>
+  /**
+   * Like {@link decompressSync}, into memory that the next decompression may overwrite. It may return null instead of
+   * an error, and for an input that only {@link decompress} can handle.
+   */
+  decompressBorrowed?(input: Buffer, maxBytes: number): Buffer | null
 }
 
 /** Compresses and decompresses single blocks. The caller handles framing and size limits. */

@@ -71,12 +71,15 @@ export const lz4Codec: BlockCodec = {
   compress: (input, level) => nativeOrJsCodec().compress(input, level),
   decompressSync(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return decompressInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompressSync(input, maxBytes, frame)
+    const output = decompressInWasm(input, maxBytes, frame)
+    return output === null ? nativeOrJsCodec().decompressSync(input, maxBytes, frame) : Buffer.from(output)
   },
   async decompress(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return decompressInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompress(input, maxBytes, frame)
+    const output = decompressInWasm(input, maxBytes, frame)
+    return output === null ? await nativeOrJsCodec().decompress(input, maxBytes, frame) : Buffer.from(output)
   },
+  decompressBorrowed: (input, maxBytes) => decompressInWasm(input, maxBytes, parseLz4Frame(input)),
 }
 
 function decompressInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {

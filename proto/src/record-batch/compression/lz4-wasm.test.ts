@@ -90,14 +90,17 @@ test('patterns of every length, repeated to every length', () => {
   }
 })
 
-test('the largest block fits, even if barely compressible, and the next does not overwrite its output', () => {
+test('the largest block fits, even if barely compressible', () => {
   const content = Buffer.concat([random.bytes(LZ4_BLOCK_BYTES_MAX - 30_000), Buffer.alloc(30_000)])
-  const outputs = [content, Buffer.alloc(LZ4_BLOCK_BYTES_MAX)].map((one) => {
-    const input = lz4Codec.compressSync(one, undefined)
-    return wasm.decompress(input, parseLz4Frame(input), one.length)
-  })
-  assert.ok(outputs[0]?.equals(content))
-  assert.equal(outputs[1]?.length, LZ4_BLOCK_BYTES_MAX)
+  const input = lz4Codec.compressSync(content, undefined)
+  assert.ok(wasm.decompress(input, parseLz4Frame(input), content.length)?.equals(content))
+})
+
+test('the codec copies its output, so the next frame does not overwrite it', async () => {
+  const [first, second] = ['a', 'b'].map((text) => lz4Codec.compressSync(Buffer.alloc(1000, text), undefined))
+  const outputs = [lz4Codec.decompressSync(first!, 1000), await lz4Codec.decompress(first!, 1000)]
+  lz4Codec.decompressSync(second!, 1000)
+  assert.deepEqual(outputs, [Buffer.alloc(1000, 'a'), Buffer.alloc(1000, 'a')])
 })
 
 test('a frame larger than the memory falls back to other decoders', () => {

@@ -1,6 +1,5 @@
 /**
- * Decompresses LZ4 frames in WebAssembly (lz4-expand.wat). The frame is copied into the WebAssembly memory, and the
- * output is copied back.
+ * Decompresses LZ4 frames in WebAssembly (lz4-expand.wat). The frame is copied into the WebAssembly memory.
  *
  * This is faster than the native package, which also copies its output and must check the bounds of every copy. The
  * WebAssembly sandbox makes those checks unnecessary.
@@ -39,7 +38,10 @@ export class WasmLz4 {
     this.#memory = Buffer.from(exports.memory.buffer)
   }
 
-  /** Decompresses a frame. Returns null if it does not fit the memory, has a malformed block or exceeds `maxBytes`. */
+  /**
+   * Decompresses a frame into memory that the next call overwrites. Returns null if the frame does not fit the memory,
+   * has a malformed block or exceeds `maxBytes`.
+   */
   decompress(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
     const memory = this.#memory
     const outputStart = input.length
@@ -53,7 +55,7 @@ export class WasmLz4 {
       else to = end - start > limit - to ? -1 : to + input.copy(memory, to, start, end)
       if (to === -1) return null
     }
-    return Buffer.from(memory.subarray(outputStart, to))
+    return memory.subarray(outputStart, to)
   }
 }
 

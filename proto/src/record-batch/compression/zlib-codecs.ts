@@ -10,6 +10,7 @@
 import { promisify } from 'node:util'
 import zlib, { constants, type ZlibOptions, type ZstdOptions } from 'node:zlib'
 import { type BlockCodec, SYNC_BYTES_MAX, toCorruptMessageError } from './block-codec.ts'
+import { ReusedDecoder } from './reused-decoder.ts'
 import { zstdFrameEnd } from './zstd-frame.ts'
 
 /** Deno lacks `constants.ZSTD_CLEVEL_DEFAULT`. */
@@ -22,6 +23,7 @@ interface ZlibFormat<Options> {
   readonly compress: (input: Buffer, options: Options) => Promise<Buffer>
   readonly decompressSync: (input: Buffer, options: OutputLimits) => Buffer
   readonly decompress: (input: Buffer, options: OutputLimits) => Promise<Buffer>
+  readonly decompressBorrowed: (input: Buffer, maxBytes: number) => Buffer | null
   readonly compressOptions: (input: Buffer, level: number | undefined) => Options
 }
 
@@ -36,6 +38,13 @@ const OUTPUT_CHUNK_BYTES_MAX = 256 * 1024
 /** Sections up to this size are processed on the calling thread. */
 const SMALL_BYTES_MAX = 8 * 1024
 
+const gzipDecoder = new ReusedDecoder({ create: zlib.createGunzip, finishFlush: constants.Z_FINISH, needsReset: true })
+const zstdDecoder = new ReusedDecoder({
+  create: zlib.createZstdDecompress,
+  finishFlush: constants.ZSTD_e_end,
+  needsReset: false,
+})
+
 /** Levels 0..9, default 6. */
 export const gzipCodec: BlockCodec = zlibCodec({
   name: 'gzip',
@@ -43,6 +52,7 @@ export const gzipCodec: BlockCodec = zlibCodec({
   compress: promisify<Buffer, ZlibOptions, Buffer>(zlib.gzip),
   decompressSync: zlib.gunzipSync,
   decompress: promisify<Buffer, ZlibOptions, Buffer>(zlib.gunzip),
+  decompressBorrowed: (input, maxBytes) => gzipDecoder.decompress(input, maxBytes),
   compressOptions: (input, level): ZlibOptions => ({
     chunkSize: chunkBytes(input.length),
     level: level ?? constants.Z_DEFAULT_COMPRESSION,
@@ -56,6 +66,8 @@ export const zstdCodec: BlockCodec = zlibCodec({
   compress: promisify<Buffer, ZstdOptions, Buffer>(zlib.zstdCompress),
   decompressSync: (input, limits) => zlib.zstdDecompressSync(firstFrame(input), limits),
   decompress: (input, limits) => promisify<Buffer, ZstdOptions, Buffer>(zlib.zstdDecompress)(firstFrame(input), limits),
+  // A whole frame leaves the decoder ready for the next one.
+  decompressBorrowed: (input, maxBytes) => zstdDecoder.decompress(firstFrame(input), maxBytes),
   compressOptions: (input, level): ZstdOptions => ({
     chunkSize: chunkBytes(input.length),
     params: { [constants.ZSTD_c_compressionLevel]: level ?? ZSTD_DEFAULT_LEVEL },
@@ -82,6 +94,7 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
         throw toCorruptMessageError(format.name, error)
       }
     },
+    decompressBorrowed: format.decompressBorrowed,
     async decompress(input, maxBytes) {
       try {
         return await decompressInlineOrPooled(format, input, maxBytes)
