@@ -29,12 +29,14 @@ import {
 } from '@stratalog/proto/records'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
+import { BatchRange } from './batch-range.ts'
 import type { LogCore } from './log-core.ts'
 import { LogOffsetOutOfRangeError, LogSegmentCorruptError } from './log-errors.ts'
 import { rebuildIndexes } from './rebuild-indexes.ts'
 import { CorruptionHandler } from './repair/corruption-handler.ts'
 import type { ReadStart, Segment } from './segment.ts'
 import { type Query, type ReadOptions, SegmentRead } from './segment-read.ts'
+import { RANGE_BYTES_MIN, VerifiedRanges } from './verified-ranges.ts'
 
 const REPLAY_READ_BYTES = 1024 * 1024
 const TIMESTAMP_READ_BYTES = 256 * 1024
@@ -132,6 +134,15 @@ export class LogReader {
     tail.deferEviction()
     const cached = tail.read(from, end, maxBytes, enoughBytes)
     return cached && resultOf(cached, from)
+  }
+
+  /** See {@link BatchRange.find}. */
+  findRange(from: Offset, endOffset: Offset, maxBytes: number): Promise<BatchRange | null> | null {
+    const core = this.#core
+    const isReadable = core.state.kind !== 'closed' && core.rewind === null && from >= core.localStartOffset
+    if (!isReadable || from >= core.writtenEndOffset || maxBytes < RANGE_BYTES_MIN) return null
+    const segment = core.segments[core.segmentIndexAt(from)]!
+    return segment.verified && BatchRange.find(core, segment, from, this.#readableEnd(endOffset), maxBytes)
   }
 
   /** After a failed sync the page cache may differ from the disk. */
@@ -253,6 +264,7 @@ export class LogReader {
       if (isStale()) return null
       return resultOf(bytes === null ? [] : [bytes], query.from)
     } catch (error) {
+      segment.verified = null
       if (isStale() || !(await core.containsSegment(segment))) return null
       if (error instanceof LogSegmentCorruptError) return error
       if (fileErrorCode(error) !== 'ENOENT') throw error
@@ -268,7 +280,18 @@ export class LogReader {
     const found = await read.run(start)
     // 'anchor-mismatch' means that the batch at the start position is not the one that the offset index lists there.
     if (found !== 'anchor-mismatch') {
-      if (found !== null) this.#saveContinuation(read.end, { segment, position: read.endPosition, truncationCount })
+      if (found === null) return null
+      this.#saveContinuation(read.end, { segment, position: read.endPosition, truncationCount })
+      const isSendable = file.cachedPages !== undefined && found.length >= RANGE_BYTES_MIN
+      if (
+        isSendable &&
+        !query.skipsCrc &&
+        truncationCount === this.#core.truncationCount &&
+        this.#core.rewind === null
+      ) {
+        segment.verified ??= new VerifiedRanges()
+        segment.verified.add(found, read.endPosition - found.length, this.#core.options.clock.nowMs())
+      }
       return found
     }
     await this.#repairIndexes(segment)

@@ -13,6 +13,7 @@ import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { EpochEntry } from '@stratalog/proto/segment-files'
 import { expiryTimeMs } from '../runtime/clock.ts'
 import { BatchParts } from './batch-parts.ts'
+import type { BatchRange } from './batch-range.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { CompactionReport, CompactionRound } from './compaction/compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction/compaction-plan.ts'
@@ -283,6 +284,11 @@ export class PartitionLog {
   /** Like {@link read}, for batches that are in memory. Returns null if they are not. */
   readRecent(from: Offset, endOffset: Offset, maxBytes: number): ReadResult | null {
     return this.#reader.readCached(from, endOffset, maxBytes)
+  }
+
+  /** Like {@link read}, for batches that can be sent from the page cache. Returns or resolves to null if they cannot. */
+  findRange(from: Offset, endOffset: Offset, maxBytes: number): Promise<BatchRange | null> | null {
+    return this.#reader.findRange(from, endOffset, maxBytes)
   }
 
   get batchParts(): BatchParts {

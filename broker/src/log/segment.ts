@@ -21,6 +21,7 @@ import { segmentFilePath } from './file-names.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
 import { effectiveTimeMs } from './retention.ts'
 import { OffsetIndex, TimeIndex } from './segment-index.ts'
+import type { VerifiedRanges } from './verified-ranges.ts'
 
 /** The byte position in a segment file at which a read starts, and what is known about the batch there. */
 export interface ReadStart {
@@ -55,6 +56,8 @@ export class Segment {
   sizeBytes: number
   /** The size at the start of the file's last sync in this process. A hint for evicting pages, not for durability. */
   syncedBytes = 0
+  /** What reads have recently verified; null if nothing. */
+  verified: VerifiedRanges | null = null
   /** Greatest record timestamp, in ms; -1 if none. */
   maxTimestamp: number
   /** Last offset of the first batch that has {@link maxTimestamp}. */
@@ -347,6 +350,7 @@ export class Segment {
     this.endOffset = endOffset
     this.sizeBytes = position
     this.sealedAtMs = null
+    this.verified = null
     this.maxTimestamp = newest?.timestamp ?? -1
     this.maxTimestampOffset = newest?.lastOffset ?? this.baseOffset
     // Forces an index entry for the next batch, unless it is the segment's first.

@@ -27,7 +27,15 @@ import type { PartitionReadOptions, ReadPath } from './read-path.ts'
 
 export type FetchedRecords = Pick<
   RecordReads,
-  'range' | 'hasRecordsAt' | 'fault' | 'positionError' | 'read' | 'readCached' | 'continuesEpoch' | 'endOfEpoch'
+  | 'range'
+  | 'hasRecordsAt'
+  | 'fault'
+  | 'positionError'
+  | 'read'
+  | 'readCached'
+  | 'findRange'
+  | 'continuesEpoch'
+  | 'endOfEpoch'
 >
 
 export class FollowerPath implements FetchedRecords {
@@ -88,6 +96,10 @@ export class FollowerPath implements FetchedRecords {
 
   readCached(offset: number, maxBytes: number, options: RecordReadOptions): RecordRead | null {
     return this.#records.readCached(offset, maxBytes, options)
+  }
+
+  findRange(offset: number, maxBytes: number, isolation: Isolation): ReturnType<RecordReads['findRange']> {
+    return this.#records.findRange(offset, maxBytes, isolation)
   }
 
   continuesEpoch(lastEpoch: number, offset: number): boolean {

@@ -25,6 +25,7 @@ import {
   sizeOf,
   stampBatch,
 } from '@stratalog/proto/records'
+import type { BatchRange } from '../log/batch-range.ts'
 import { LogOffsetOutOfRangeError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
@@ -229,6 +230,22 @@ export class KafkaReadPath {
     const batches =
       admission?.admit(read.sizeBytes) === false ? { chunks: [], nextOffset: offset } : { ...read, chunks }
     return new RecordRead({ ...batches, source: 'disk' }, NO_ABORTED_TRANSACTIONS)
+  }
+
+  /**
+   * Like {@link read}, for a consumer that follows another: batches that can be sent from the page cache. Returns null
+   * in any other case. The caller must release the range.
+   */
+  async findRange(offset: number, maxBytes: number, isolation: Isolation): Promise<BatchRange | null> {
+    const { log, context } = this.#replica
+    if (offset < log.localReadableFrom || this.fault() !== null) return null
+    const range = await log.findRange(toOffset(offset), this.#endFor(isolation), maxBytes)
+    if (range !== null && range.baseOffset >= log.localReadableFrom) {
+      context.traffic.readLatency.observe(0)
+      return range
+    }
+    range?.release()
+    return null
   }
 
   /** Whether this log certainly continues what a client has read up to `offset`, last in `lastEpoch`. */

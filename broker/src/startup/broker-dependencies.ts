@@ -9,7 +9,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import type { HostProbes } from '../service/metrics/host-probes.ts'
 import type { ClusterRecovery } from '../service/recovery/cluster-recovery.ts'
-import type { DropPages, FileSystem } from '../storage/file-system.ts'
+import type { CachedPagesOf, DropPages, FileSystem } from '../storage/file-system.ts'
 import type { SyncFileSystem } from '../storage/shared-sync.ts'
 import type { TieringFactory } from './tiered-storage.ts'
 
@@ -24,6 +24,8 @@ export interface BrokerDependencies {
   readonly syncFileSystem?: SyncFileSystem
   /** Calls `posix_fadvise` of the C library. Without it `follower.cache.drop` has no effect. */
   readonly dropPages?: DropPages
+  /** Calls `mincore` and `sendfile` of the C library. Without it, every reader's batches are read and copied. */
+  readonly cachedPagesOf?: CachedPagesOf | undefined
   readonly clock?: Clock
   /** Returns numbers in [0, 1), for election timeouts. */
   readonly random?: () => number

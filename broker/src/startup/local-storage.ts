@@ -82,10 +82,11 @@ export async function openStoreOf(directory: BrokerStorage, logger: Logger, tear
 export function openFileSystem(
   directory: string,
   { settings }: BrokerConfig,
-  { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: StartupDependencies,
+  { syncFileSystem, dropPages, cachedPagesOf, logger, clock = SYSTEM_CLOCK }: StartupDependencies,
 ): FileSystem {
   const options = {
     dropPages: settings['follower.cache.drop'] ? dropPages : undefined,
+    cachedPagesOf,
     permissions: permissionsBelow(statSync(directory)),
   }
   const mayUseSyncfs = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined

@@ -138,6 +138,7 @@ export function watchedFileSystem(fileSystem: FileSystem, disk: DiskWatch): File
 
 class WatchedFile implements FileHandle {
   readonly path: string
+  readonly cachedPages: FileHandle['cachedPages']
   readonly readSmall?: NonNullable<FileHandle['readSmall']>
   readonly allocate?: NonNullable<FileHandle['allocate']>
   readonly #file: FileHandle
@@ -147,6 +148,7 @@ class WatchedFile implements FileHandle {
 
   constructor(file: FileHandle, disk: DiskWatch) {
     this.path = file.path
+    this.cachedPages = file.cachedPages
     this.#file = file
     this.#disk = disk
     if (file.readSmall !== undefined)

@@ -22,8 +22,23 @@ export interface OpenOptions {
 }
 
 /** An open file. It allows at most one write at a time; reads may run in parallel. */
+/** The part of a file that is in the page cache. Its calls do not wait for the disk. */
+export interface CachedPages {
+  has(position: number, length: number): boolean
+  /**
+   * Sends cached bytes to a non-blocking socket without copying them. Errors: those of the socket.
+   * @returns the bytes that the socket has accepted; 0 if it is full.
+   */
+  send(socketDescriptor: number, position: number, length: number): number
+}
+
+/** Returns the cached pages of an open file. While the platform's calls are unavailable, they have nothing. */
+export type CachedPagesOf = (descriptor: number) => CachedPages
+
 export interface FileHandle {
   readonly path: string
+  /** Absent if the file's bytes can only be copied. */
+  readonly cachedPages?: CachedPages | undefined
   /**
    * Fills `buffer` from a byte position.
    * @returns bytes read; fewer only at the end of the file.

@@ -8,6 +8,8 @@ import * as fs from 'node:fs'
 import { dirname } from 'node:path'
 import { CoalescedTask } from '../runtime/coalesced-task.ts'
 import {
+  type CachedPages,
+  type CachedPagesOf,
   type DiskSpace,
   type DropPages,
   type FileHandle,
@@ -54,6 +56,7 @@ export interface NodeFileSystemOptions {
   /** The queue that combines file syncs. By default, every file is synced separately and immediately. */
   readonly syncs?: DeviceSyncs
   readonly dropPages?: DropPages | undefined
+  readonly cachedPagesOf?: CachedPagesOf | undefined
   /** The most permissions that a new file or directory gets. By default, only the umask limits them. */
   readonly permissions?: number
 }
@@ -62,14 +65,16 @@ export class NodeFileSystem implements FileSystem {
   readonly boot: string = bootId()
   readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
+  readonly #cachedPagesOf: CachedPagesOf | undefined
   readonly #fileMode: number
   readonly #directoryMode: number
   /** Directory syncs in progress, by path. */
   readonly #directorySyncs = new Map<string, CoalescedTask>()
 
-  constructor({ syncs, dropPages, permissions = 0o777 }: NodeFileSystemOptions = {}) {
+  constructor({ syncs, dropPages, cachedPagesOf, permissions = 0o777 }: NodeFileSystemOptions = {}) {
     this.#syncs = syncs ?? null
     this.dropPages = dropPages
+    this.#cachedPagesOf = cachedPagesOf
     this.#fileMode = FILE_MODE & permissions
     this.#directoryMode = permissions
   }
@@ -187,7 +192,7 @@ export class NodeFileSystem implements FileSystem {
       () => fs.openSync(path, flags, this.#fileMode),
       () => openInPool(path, flags, this.#fileMode),
     )
-    return new NodeFileHandle(path, descriptor, syncs)
+    return new NodeFileHandle(path, descriptor, syncs, this.#cachedPagesOf?.(descriptor))
   }
 
   async #fsyncDirectory(path: string): Promise<void> {
@@ -215,14 +220,16 @@ function openFlags(options: OpenOptions): number {
 
 class NodeFileHandle implements FileHandle {
   readonly path: string
+  readonly cachedPages: CachedPages | undefined
   readonly #descriptor: number
   readonly #syncs: DeviceSyncs | null
   protected readonly writeBytesMax: number = WRITE_BYTES_MAX
   /** The function that syncs this file, chosen at the first sync; null before it. */
   #sync: Sync | null = null
 
-  constructor(path: string, descriptor: number, syncs: DeviceSyncs | null) {
+  constructor(path: string, descriptor: number, syncs: DeviceSyncs | null, cachedPages?: CachedPages) {
     this.path = path
+    this.cachedPages = cachedPages
     this.#descriptor = descriptor
     this.#syncs = syncs
   }

@@ -17,6 +17,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import { isEventLoopBusy } from '../../runtime/event-loop-load.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
+import { type Piece, SocketWriter } from '../../runtime/socket-writer.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { HandlerMemory } from '../handler-memory.ts'
 import { endConnection } from '../port/port-connection.ts'
@@ -82,6 +83,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   readonly #connection: ClientConnection
   readonly #options: KafkaConnectionOptions
   readonly #reader: RequestReader
+  readonly #writer: SocketWriter
   readonly #queue: RequestQueue
   readonly #gatherer: ProduceGatherer<KafkaRequest>
   readonly #authenticator: KafkaAuthenticator
@@ -97,7 +99,6 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #idlePeriods = 0
   #isPaused = false
   #isWaitingForBudget = false
-  #isCorked = false
   /** Set once the connection accepts no more requests. */
   #isDraining = false
   /** Set once the connection also sends no more responses. */
@@ -109,6 +110,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#connection = connection
     this.#options = options
     const { limits, requestMemory, clock, toClientError } = options
+    this.#writer = new SocketWriter(socket, (error) => this.close(messageOf(error)))
     this.#quotaPause = new QuotaPause(clock, () => this.#advance())
     this.#queue = new RequestQueue(this, options.handlerMemory, toClientError)
     this.#gatherer = new ProduceGatherer({
@@ -159,27 +161,16 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return this.#isWaitingForBudget || this.#queue.isWaitingForMemory
   }
 
-  send(pieces: readonly Uint8Array[], request: KafkaRequest): void {
+  send(pieces: readonly Piece[], request: KafkaRequest): void {
     this.#idlePeriods = 0
-    // Responses that are ready together are sent in one write.
-    if (!this.#isCorked) {
-      this.#isCorked = true
-      this.#socket.cork()
-      process.nextTick(() => {
-        this.#isCorked = false
-        this.#socket.uncork()
-      })
-    }
     let bytes = 0
     for (const { length } of pieces) bytes += length
     this.#unsentBytes += bytes
-    const onFlushed = (): void => {
+    this.#writer.write(pieces, () => {
       this.#unsentBytes -= bytes
       request.markSent()
       this.#advance()
-    }
-    for (const piece of pieces.slice(0, -1)) this.#socket.write(piece)
-    this.#socket.write(pieces.at(-1)!, onFlushed)
+    })
     if (this.#authenticator.endReason !== null) this.end(this.#authenticator.endReason, AUTH_FAILURE_CLOSE_DELAY_MS)
   }
 
@@ -192,7 +183,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   end(reason: string, afterMs = 0): void {
     this.#log(reason)
     this.#releaseResources()
-    endConnection(this.#socket, afterMs)
+    this.#writer.afterRanges(() => endConnection(this.#socket, afterMs))
   }
 
   close(reason: string): void {

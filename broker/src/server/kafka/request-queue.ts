@@ -10,6 +10,7 @@
 import { encodeResponse, KafkaMessageError, MessageTooLargeError, readRequest } from '@stratalog/kafka'
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { ErrorConverter } from '../../runtime/client-error.ts'
+import type { Piece, SendableRange } from '../../runtime/socket-writer.ts'
 import { type HandlerMemory, handlingBytes, type Release } from '../handler-memory.ts'
 import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
@@ -34,7 +35,7 @@ export interface ResponseSink {
   /** Called when a response is ready. The sink must call {@link RequestQueue.advance}. */
   resume(): void
   /** Writes a response. The sink must call `request.markSent()` afterwards. */
-  send(pieces: readonly Uint8Array[], request: KafkaRequest): void
+  send(pieces: readonly Piece[], request: KafkaRequest): void
   /** Rejects a request by closing the connection gracefully, with a warning. Earlier responses are still sent. */
   refuse(request: KafkaRequest, reason: string): void
   /** Like `refuse`, but without a warning. */
@@ -191,8 +192,7 @@ export class RequestQueue {
     // A fetch holds fetch memory already, so it must not wait for more.
     const bytesMax = mayWait ? request.responseBytesMax : UNCOUNTED_RESPONSE_BYTES_MAX
     try {
-      request.outcome =
-        message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message, bytesMax)
+      request.outcome = message === null ? null : piecesOf(request, api, message, bytesMax)
     } catch (error) {
       if (error instanceof MessageTooLargeError && !mayWait) return this.#encodeLarge(request, api, message!)
       this.#failEncoding(request, api, error)
@@ -212,7 +212,7 @@ export class RequestQueue {
     } while (!reservation.tryAdd(request.responseBytesMax, true))
     reservation.remove(request.responseBytesMax)
     try {
-      const pieces = encodeResponse(api, request.apiVersion, request.correlationId, message, request.responseBytesMax)
+      const pieces = piecesOf(request, api, message, request.responseBytesMax)
       for (const { length } of pieces) reservation.add(length)
       request.outcome = pieces
     } catch (error) {
@@ -248,4 +248,13 @@ export class RequestQueue {
       request.markSent()
     }
   }
+}
+
+function piecesOf(
+  { apiVersion, correlationId }: KafkaRequest,
+  api: KafkaHandler['api'],
+  message: Response,
+  bytesMax: number,
+): Piece[] {
+  return encodeResponse<unknown, SendableRange>(api, apiVersion, correlationId, message, bytesMax)
 }

@@ -40,6 +40,7 @@ class MemoryRecords implements FetchablePartition, RecordReads {
     offset > this.sizes.length ? new StratalogError('OFFSET_OUT_OF_RANGE') : null
   endOfEpoch = async () => this.epochEnd
   readCached = () => null
+  findRange = async () => null
   continuesEpoch = () => false
   epochAt = () => 3
   tiers = () => ({ localStart: 0, remoteEnd: null })

@@ -6,8 +6,8 @@
  *        ^                └── too few bytes ── a partition advances ──┐
  *        └────────────────────────────────────────────────────────────┘  earlier reads are kept, and more is added
  * ```
- * File data is read into pooled buffers, which stay in use until the response is sent. Batches that are in memory are
- * passed on without copying. Each read first reserves memory from the broker's budget for fetches. If that budget is
+ * File data is read into pooled buffers, which stay in use until the response is sent. Batches that are in memory, or
+ * verified and in the page cache, are passed on without copying. Each read first reserves memory from the broker's budget for fetches. If that budget is
  * exhausted, the data read so far is returned. A request that has no data yet waits for memory.
  */
 import type { StratalogError } from '@stratalog/proto'
@@ -93,7 +93,6 @@ export class BatchFetcher {
     const { connection } = context
     const { memory } = connection.fetchAccount
     const reservation = connection.fetchAccount.open()
-    const costOf = socketCost(connection.isEncrypted)
     const client = { rack, connection }
     const open = (query: BatchQuery) => new PartitionFetch(query, find(query, client), this.#pool, errorOf)
     const reads = queries.map(open)
@@ -108,7 +107,7 @@ export class BatchFetcher {
         if (read.needsOffsetCheck) await read.checkOffset()
       }
       const bytesMax = Math.min(request.maxBytes, RESPONSE_BYTES_MAX, bytes + memory.responseBytesMax)
-      const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
+      const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, connection.isEncrypted)
       bytes += read.bytes
       reservation.trim()
       const needsMemory = bytes === 0 && reservation.isRefused
@@ -157,9 +156,10 @@ export class BatchFetcher {
     bytesMax: number,
     isResponseEmpty: boolean,
     reservation: Reservation,
-    costOf: (bytes: number) => number,
+    isEncrypted: boolean,
   ): Promise<{ readonly bytes: number; readonly isRefused: boolean }> {
     const { throttle } = this.#options
+    const costOf = socketCost(isEncrypted)
     let bytes = 0
     let isRefused = false
     for (let position = 0; bytes < bytesMax;) {
@@ -177,7 +177,9 @@ export class BatchFetcher {
       const isEmpty = isResponseEmpty && bytes === 0
       const charges = concurrentReads.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
       throttle.onLiveReadStart()
-      const reading = concurrentReads.flatMap((read, index) => read.read(remainingBytes, charges[index]!) ?? [])
+      const reading = concurrentReads.flatMap(
+        (read, index) => read.read(remainingBytes, charges[index]!, isEncrypted) ?? [],
+      )
       if (reading.length > 0) await (reading.length === 1 ? reading[0] : Promise.all(reading))
       throttle.onLiveReadEnd()
       isRefused = charges.some((charge) => charge.isRefused)

@@ -489,7 +489,7 @@ async function prepareForSending(
   return matches
 }
 
-function sizeOf(responses: readonly (readonly Uint8Array[])[]): number {
+function sizeOf(responses: readonly (readonly { readonly length: number }[])[]): number {
   let bytes = 0
   for (const pieces of responses) for (const { length } of pieces) bytes += length
   return bytes

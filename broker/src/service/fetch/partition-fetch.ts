@@ -1,8 +1,10 @@
 /** The state of one partition in an in-flight batch fetch: the data read so far, and whether more is available. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
+import type { BatchRange } from '../../log/batch-range.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { FetchedRecords } from '../../partition/follower-path.ts'
-import type { EpochEnd, RecordRange, RecordRead } from '../../partition/kafka-read-path.ts'
+import type { EpochEnd, RecordRange, RecordRead, RecordReadOptions } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { PendingLoad, ReadSource } from '../../partition/partition-read.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
@@ -25,8 +27,8 @@ export interface PartitionBatches {
   readonly error: StratalogError | null
   /** Null if there is an error. */
   readonly range: RecordRange | null
-  /** Whole batches. */
-  readonly chunks: readonly Buffer[]
+  /** Whole batches. Those of an internal topic, and those for an encrypted connection, are always in buffers. */
+  readonly chunks: readonly (Buffer | BatchRange)[]
   /** The aborted transactions that a read-committed client must skip, sorted by first offset; otherwise empty. */
   readonly aborted: readonly AbortedTransaction[]
   /** The point at which the log diverges from what the client has read, if any. */
@@ -47,6 +49,8 @@ export interface FetchablePartition extends Pick<Partition, 'onAdvance' | 'traff
   readonly selectReplica?: (offset: number) => number | null
 }
 
+type Read = Pick<RecordRead, 'sizeBytes' | 'nextOffset' | 'source' | 'aborted'> & Pick<PartitionBatches, 'chunks'>
+
 /** Maximum bytes per partition in a response, unless a single batch is larger. */
 const PARTITION_BYTES_MAX = 8 * 1024 * 1024
 
@@ -61,7 +65,7 @@ export class PartitionFetch {
   #divergence: EpochEnd | null = null
   readonly #readReplica: number | null
   #position: number
-  #chunks: readonly Buffer[] = []
+  #chunks: PartitionBatches['chunks'] = []
   #bytes = 0
   /** The byte limit of the current read. */
   #allowedBytes = 0
@@ -75,11 +79,11 @@ export class PartitionFetch {
   #source: ReadSource | null = null
   #aborted: readonly AbortedTransaction[] = []
   /** The current read's result, buffers and memory reservation. They are kept from {@link read} to {@link accept}. */
-  #readResult: RecordRead | null = null
-  #memory: PooledMemory | null = null
+  #readResult: Read | null = null
+  #memory: PooledMemory | BatchRange | null = null
   #charge: ReadCharge | null = null
-  /** The pooled memory that backs the chunks. */
-  readonly #memories: PooledMemory[] = []
+  /** The pooled memory and the open files that back the chunks. */
+  readonly #memories: (PooledMemory | BatchRange)[] = []
 
   /** @param errorOf converts an error for the client. */
   constructor(
@@ -146,8 +150,11 @@ export class PartitionFetch {
     return Math.max(0, this.#maxBytes - this.#bytes)
   }
 
-  /** Reads from the current position. Returns null if the batches were in memory. {@link accept} must follow. */
-  read(bytesMax: number, charge: ReadCharge): Promise<void> | null {
+  /**
+   * Reads from the current position. Returns null if the batches were in memory. {@link accept} must follow.
+   * @param isEncrypted whether the batches must pass through this process, to be encrypted.
+   */
+  read(bytesMax: number, charge: ReadCharge, isEncrypted: boolean): Promise<void> | null {
     const { records } = this.#partition!
     this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
     this.#memory = new PooledMemory(this.#pool)
@@ -155,7 +162,7 @@ export class PartitionFetch {
     const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge, waitsForBucket: false }
     this.#readResult = records.readCached(this.#position, this.#allowedBytes, options)
     if (this.#readResult !== null) return null
-    return records.read(this.#position, this.#allowedBytes, options).then(
+    return this.#readFromFile(options, charge, !isEncrypted && !isInternalTopic(this.#query.topic)).then(
       (result) => {
         this.#readResult = result
       },
@@ -234,11 +241,23 @@ export class PartitionFetch {
     for (const memory of this.#memories) memory.release()
   }
 
+  async #readFromFile(options: RecordReadOptions, charge: ReadCharge, mayUseRange: boolean): Promise<Read> {
+    const { records } = this.#partition!
+    const range = mayUseRange
+      ? await records.findRange(this.#position, this.#allowedBytes, this.#query.isolation)
+      : null
+    if (range === null) return await records.read(this.#position, this.#allowedBytes, options)
+    this.#memory = range
+    // A range is charged like a buffer, which it becomes if its pages are evicted before they are sent.
+    const sizeBytes = charge.admit(range.length) ? range.length : 0
+    return { chunks: [range], sizeBytes, nextOffset: range.nextOffset, source: 'disk', aborted: [] }
+  }
+
   /**
    * Whether the read would put batches from the disk and from the bucket into one response. The bucket has no abort
    * markers, so the aborted transactions of the former would hide committed records of the latter.
    */
-  #mixesSources(read: RecordRead | null): boolean {
+  #mixesSources(read: Read | null): boolean {
     return read !== null && read.sizeBytes > 0 && this.#source !== null && read.source !== this.#source
   }
 

@@ -77,7 +77,7 @@ export class InternalTopicReads {
     if (query.topic !== OFFSETS_TOPIC) return failedBatches(unreadableTopicError(query))
     if (found.chunks.length === 0) return found
     try {
-      const { batches, isComplete } = await this.#translator.translate(found.chunks, query.offset)
+      const { batches, isComplete } = await this.#translator.translate(found.chunks as readonly Buffer[], query.offset)
       return { ...found, chunks: [batches], isCaughtUp: found.isCaughtUp && isComplete }
     } catch (error) {
       if (!isStratalogError(error)) throw error

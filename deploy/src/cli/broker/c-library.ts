@@ -2,6 +2,9 @@
 import { promisify } from 'node:util'
 import type { LibraryHandle } from 'koffi'
 
+/** Other platforms differ in the size of file offsets, or in the values of constants. */
+export const IS_64_BIT_LINUX: boolean = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
+
 export interface CFunction {
   readonly call: ReturnType<LibraryHandle['func']>
   /** Calls the function on the thread pool. */

@@ -1,16 +1,14 @@
 /** Evicts file ranges from the page cache through a binding for `posix_fadvise`, which Node does not expose. */
 import { closeSync, openSync } from 'node:fs'
-import { cFunction } from './c-library.ts'
+import { cFunction, IS_64_BIT_LINUX } from './c-library.ts'
 
 const POSIX_FADV_DONTNEED = 4
-/** The supported platforms. Others differ in the size of file offsets or in the value of the advice constant. */
-const SUPPORTED_PLATFORMS: readonly string[] = ['linux x64', 'linux arm64']
 
 const loadAdvise = cFunction('int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)')
 
 /** Advises the kernel to evict the bytes [from, to) of a file from the page cache. Dirty pages are kept. */
 export async function dropPages(path: string, from: number, to: number): Promise<void> {
-  if (!SUPPORTED_PLATFORMS.includes(`${process.platform} ${process.arch}`)) return
+  if (!IS_64_BIT_LINUX) return
   const advise = await loadAdvise()
   if (advise === null) return
   try {

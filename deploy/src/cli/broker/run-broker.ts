@@ -29,6 +29,7 @@ import type { LocalOptions, OutputFormat } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type ConfigOptions, configInputs, oneBrokerInputs } from './config-inputs.ts'
+import { cachedPagesOf } from './cached-pages.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
 import { planHost } from './host-plan.ts'
@@ -173,6 +174,7 @@ async function start(config: BrokerConfig, dependencies: BrokerDependencies): Pr
       ...dependencies,
       syncFileSystem,
       dropPages,
+      cachedPagesOf,
       consoleDirectory: CONSOLE_DIRECTORY,
     })
   } catch (error) {

@@ -2,7 +2,7 @@
 import { KafkaMessageError } from './message-error.ts'
 import { type Api, type Draft, isIn, type VersionRange } from './message-type.ts'
 import { KafkaReader } from './reader.ts'
-import { KafkaWriter } from './writer.ts'
+import { type ExternalBytes, KafkaWriter } from './writer.ts'
 
 /** The length of a frame's size prefix. */
 export const SIZE_BYTES = 4
@@ -56,20 +56,20 @@ export function readRequest<Request>(
  * Encodes a response frame as a list of byte arrays. Large `bytes` fields of the message are not copied.
  * @param bytesMax as for {@link KafkaWriter}.
  */
-export function encodeResponse<Response>(
+export function encodeResponse<Response, External extends ExternalBytes = never>(
   { key, name, response }: Pick<Api<unknown, Response>, 'key' | 'name' | 'response'>,
   version: number,
   correlationId: number,
   message: Draft<Response>,
   bytesMax?: number,
-): Uint8Array[] {
+): (Uint8Array | NoInfer<External>)[] {
   checkVersion(name, response.versions, version)
   const writer = new KafkaWriter(bytesMax)
   writer.int32(0)
   writer.int32(correlationId)
   if (key !== API_VERSIONS_KEY && isIn(response.flexible, version)) writer.uvarint(0)
   response.write(writer, version, message)
-  return finishFrame(writer)
+  return finishFrame<External>(writer)
 }
 
 export function encodeRequest<Request>(
@@ -107,9 +107,9 @@ export function decodeResponse<Response>(
 }
 
 /** Writes the frame size into the four bytes that were reserved for it. */
-function finishFrame(writer: KafkaWriter): Uint8Array[] {
+function finishFrame<External extends ExternalBytes = never>(writer: KafkaWriter): (Uint8Array | NoInfer<External>)[] {
   const size = writer.length - SIZE_BYTES
-  const pieces = writer.finish()
+  const pieces = writer.finish<External>()
   const first = pieces[0] as Buffer
   first.writeInt32BE(size)
   return pieces

@@ -1,6 +1,6 @@
 /** The interface that the generated code implements for each message. */
 import type { KafkaReader } from './reader.ts'
-import type { KafkaWriter } from './writer.ts'
+import type { KafkaWriter, Pieces } from './writer.ts'
 
 /**
  * A message as it is given to an encoder. An omitted field takes its default, and bytes may be given in pieces.
@@ -10,7 +10,7 @@ import type { KafkaWriter } from './writer.ts'
  * UUIDs are 32 hexadecimal digits, {@link NO_UUID} if there is none.
  */
 export type Draft<Value> = Value extends Uint8Array
-  ? Uint8Array | readonly Uint8Array[]
+  ? Pieces
   : Value extends readonly (infer Item)[]
     ? readonly Draft<Item>[]
     : Value extends object

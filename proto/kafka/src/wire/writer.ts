@@ -5,7 +5,12 @@
 import { KafkaMessageError, MessageTooLargeError } from './message-error.ts'
 
 type WriteItem<Item> = (writer: KafkaWriter, version: number, item: Item) => void
-export type Pieces = Uint8Array | readonly Uint8Array[]
+/** Bytes that the writer only counts and passes on, such as a part of a file. Not allowed in a tagged field. */
+export interface ExternalBytes {
+  readonly isExternal: true
+  readonly length: number
+}
+export type Pieces = Uint8Array | readonly (Uint8Array | ExternalBytes)[]
 
 const INITIAL_BYTES = 512
 /** A buffer stops doubling at this size, and a new one follows it. */
@@ -51,7 +56,7 @@ export class KafkaWriter {
   #position = 0
   /** The start of the part of the buffer that is not yet among the pieces. */
   #unflushedStart = 0
-  readonly #pieces: Uint8Array[] = []
+  readonly #pieces: (Uint8Array | ExternalBytes)[] = []
   #piecesLength = 0
   #taggedFieldDepth = 0
   readonly #bytesMax: number
@@ -70,11 +75,14 @@ export class KafkaWriter {
     return this.#piecesLength + this.#position - this.#unflushedStart
   }
 
-  /** @returns all that was written, in order. The writer must not be used afterwards. */
-  finish(): Uint8Array[] {
+  /**
+   * Returns all that was written, in order. The writer must not be used afterwards.
+   * @typeParam External the type of the external bytes that were written, if any.
+   */
+  finish<External extends ExternalBytes = never>(): (Uint8Array | NoInfer<External>)[] {
     this.#checkSize()
     this.#flushToPieces()
-    return this.#pieces
+    return this.#pieces as (Uint8Array | External)[]
   }
 
   bool(value: boolean): void {
@@ -194,8 +202,8 @@ export class KafkaWriter {
     else this.int32(length)
   }
 
-  #append(bytes: Uint8Array): void {
-    if (bytes.length <= COPIED_BYTES_MAX || this.#taggedFieldDepth > 0) {
+  #append(bytes: Uint8Array | ExternalBytes): void {
+    if (bytes instanceof Uint8Array && (bytes.length <= COPIED_BYTES_MAX || this.#taggedFieldDepth > 0)) {
       this.#copy(bytes)
       return
     }
