@@ -203,10 +203,11 @@ export class Healing {
       for (const partition of broker.partitions()) {
         const group = groupOf(partition)
         if (this.#operator.isDeleted(group) || this.#observer.isCompacted(group)) continue
-        const { highWatermark, logEndOffset } = partition.bounds()
-        if (highWatermark !== logEndOffset || highWatermark !== (ends.get(group) ?? highWatermark))
+        // Not the high watermark: that of a leader may be ahead of its own disk.
+        const { committedEnd } = partition
+        if (committedEnd !== partition.bounds().logEndOffset || committedEnd !== (ends.get(group) ?? committedEnd))
           return `entries of ${group} are in flight, as seen on broker ${broker.id}`
-        ends.set(group, highWatermark)
+        ends.set(group, committedEnd)
       }
     }
     return null
