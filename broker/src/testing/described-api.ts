@@ -64,7 +64,9 @@ export async function callAndValidate(
 /** Throws an AssertionError if the response differs from the description. The error names the operation and field. */
 export function checkDescribed(method: string, path: string, { status, text, json }: TestHttpResponse): void {
   const operation = operationOf(method, path)
-  const described = operation.responses[status] ?? (status < 400 ? undefined : operation.responses['default'])
+  const { responses } = operation
+  const ofError = responses[`${Math.floor(status / 100)}XX`] ?? responses['default']
+  const described = responses[status] ?? (status < 400 ? undefined : ofError)
   assert.ok(
     described,
     `${operation.operationId} responds with the undocumented status ${status}: ${text.slice(0, 500)}`,

@@ -61,7 +61,7 @@ class PageCache {
 }
 
 let pageCache: PageCache | null = null
-let loading: Promise<void> | undefined
+let isRequested = false
 
 async function load(): Promise<void> {
   const functions = await Promise.all(LOADERS.map((loadFunction) => loadFunction()))
@@ -72,7 +72,8 @@ async function load(): Promise<void> {
 export const cachedPagesOf: BrokerDependencies['cachedPagesOf'] = IS_64_BIT_LINUX
   ? (descriptor) => ({
       has(position, length) {
-        loading ??= load()
+        if (!isRequested) void load()
+        isRequested = true
         return pageCache?.has(descriptor, position, length) ?? false
       },
       send: (socketDescriptor, position, length) => pageCache!.send(socketDescriptor, descriptor, position, length),
