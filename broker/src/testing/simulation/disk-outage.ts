@@ -65,11 +65,15 @@ export class DiskOutage {
     const { world } = this.#cluster
     const startMs = world.now
     const isEquallySlow = this.#coverage.kind === 'all-crawl'
+    const failsReads = this.#coverage.kind === 'fails-reads'
+    const { process } = this.#victim
     while (world.now < startMs + OUTAGE_MS && world.violation === null) {
       const nextMs = world.now + WRITE_EVERY_MS
-      if (this.#coverage.kind === 'fails-reads') this.#readFromDisk()
+      if (failsReads) this.#readFromDisk()
       await this.#writeEverything(isEquallySlow ? OUTAGE_MS : BOUND_MS)
       await world.run(() => world.now >= nextMs)
+      // A broker that cannot read its metadata log exits, and the simulated read errors end with its process.
+      if (failsReads && this.#victim.process !== process) return
       const faulty = this.#cluster.running().filter(({ core }) => core?.status.diskFault)
       const wronged = faulty.find((broker) => isEquallySlow || broker !== this.#victim)
       if (wronged !== undefined)
