@@ -17,6 +17,7 @@ interface RunFlags {
   readonly scale: number
   readonly only: string[]
   readonly set: Settings
+  readonly baseline?: string
   readonly out: string
   readonly profile: boolean
 }
@@ -40,6 +41,9 @@ export function runCommand(): Command {
       (dir: string) => resolve(dir),
       join(import.meta.dirname, '../../out'),
     )
+    .option('--baseline <dir>', 'a built checkout whose brokers take turns with those of this one', (dir: string) =>
+      resolve(dir),
+    )
     .option('--profile', 'write CPU profiles and allocation samples of every process to OUT/profiles', false)
     .action(async (names: string[], flags: RunFlags) => {
       const targets = await readTargets()
@@ -56,9 +60,9 @@ export function runCommand(): Command {
 }
 
 async function runAndReport(workload: Workload, targets: readonly Target[], flags: RunFlags): Promise<void> {
-  const { rounds, repeats, scale, only, out: outDirectory, set: brokerSettings } = flags
+  const { rounds, repeats, scale, only, baseline, out: outDirectory, set: brokerSettings } = flags
   const nodeFlags = flags.profile ? profileFlags(join(outDirectory, 'profiles')) : []
-  const options = { rounds, repeats, scale, only, outDirectory, brokerSettings, nodeFlags }
+  const options = { rounds, repeats, scale, only, baseline, outDirectory, brokerSettings, nodeFlags }
   const run = await runWorkload(workload, options)
   const path = await writeRun(flags.out, workload.name, run)
   console.log(`${renderRun(run, targets)}\nAll figures: ${path}\n`)

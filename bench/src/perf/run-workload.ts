@@ -12,7 +12,7 @@ import type { ContenderInfo, WorkloadRun } from './results/workload-run.ts'
 import { KNOWN_SCENARIOS } from './scenarios/known-scenarios.ts'
 import type { ScenarioContext } from './scenarios/scenario.ts'
 import { planTurns, profileDirectoryName } from './scenarios/turns.ts'
-import { type Contender, parseContender } from './systems/contender.ts'
+import { type Contender, parseContender, withBaseline } from './systems/contender.ts'
 import type { Workload } from './workload/workload.ts'
 
 export interface RunOptions
@@ -21,6 +21,8 @@ export interface RunOptions
   readonly rounds?: number | undefined
   /** Runs only the systems with these names. If empty, all systems run. */
   readonly only: readonly string[]
+  /** Another built checkout, whose brokers take turns with those of this one. */
+  readonly baseline?: string | undefined
 }
 
 /** Throws a RangeError if the workload is invalid or none of its contenders can run. */
@@ -29,7 +31,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
   if (scenario === undefined) {
     throw new RangeError(`${workload.name}: scenario must be one of ${Object.keys(KNOWN_SCENARIOS).join(', ')}`)
   }
-  const infos = await installedContenders(workload, options.only)
+  const infos = await installedContenders(workload, options)
   const contenders = [...infos.keys()]
   const rounds = options.rounds ?? workload.rounds
   const nodeFlags = withProfileSubdirectory(options.nodeFlags, workload.name)
@@ -44,6 +46,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
     rounds,
     nodeFlags,
     onSettings: (contender, settings) => infos.set(contender, { ...infos.get(contender)!, settings }),
+    onPlanned: (names) => progress.begin(names),
     onTurnStart: (turn) => progress.startTurn(turn),
     onProgress: (step) => progress.step(step),
     onTurnEnd: (turn) => progress.endTurn(turn),
@@ -61,12 +64,14 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
 /** Returns the installed contenders. Prints the missing ones on standard error, with their install command. */
 async function installedContenders(
   workload: Workload,
-  only: readonly string[],
+  { only, baseline }: RunOptions,
 ): Promise<Map<Contender, ContenderInfo>> {
   const infos = new Map<Contender, ContenderInfo>()
-  for (const contender of workload.contenders.map(parseContender)) {
+  const selected = workload.contenders
+    .map(parseContender)
+    .filter(({ kind }) => only.length === 0 || only.includes(kind.name))
+  for (const contender of selected.flatMap((each) => withBaseline(each, baseline))) {
     const { name, durabilityClass, kind, client } = contender
-    if (only.length > 0 && !only.includes(kind.name)) continue
     const installation = await kind.installation(client)
     if (installation.kind === 'missing') {
       console.error(`${name} is skipped; install it with: ${installation.installWith}`)

@@ -511,6 +511,7 @@ export class RaftGroup
     const listener = this.#listener
     const { softState, persist, messages, committed, leaderReady, readStates } = ready
     if (softState !== null) this.#applySoftState(softState)
+    this.#context.meters.sentMessageCount += messages.length
     for (const message of messages) this.#send(this.#batches.withBatches(message))
     if (persist !== null) this.#persist(persist)
     if (this.#isStopped) return

@@ -1,5 +1,5 @@
 /**
- * Counts the elections of a broker's Raft groups, and times their commits.
+ * Counts the elections and messages of a broker's Raft groups, and times their commits.
  *
  * Commits are sampled. Only one proposal across all groups is timed at a time, so no per-group memory is needed.
  */
@@ -15,6 +15,7 @@ export class RaftMeters {
   campaignCount = 0
   /** Elections that a replica of this broker won. */
   winCount = 0
+  sentMessageCount = 0
   /** Latency from a leader's proposal until a majority has persisted it. */
   readonly commitLatency: Histogram = new Histogram()
   readonly #clock: Pick<Clock, 'monotonicMs'>

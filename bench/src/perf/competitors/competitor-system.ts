@@ -8,7 +8,7 @@ import { runLoad } from '../load/load-process.ts'
 import type { CrashableSystem, RunningSystem, StartOptions, SystemLoad, SystemTopic } from '../systems/system.ts'
 import { ServerGroup } from './server-group.ts'
 
-export interface RunningCompetitor {
+export interface RunningCompetitor extends Pick<RunningSystem, 'deleteTopic' | 'clientAddress'> {
   /** The address that clients connect to; see `ClientTarget`. */
   readonly address: string
   readonly settings: RunningSystem['settings']
@@ -38,13 +38,22 @@ export async function startCompetitor(
 ): Promise<RunningSystem> {
   await using stack = new AsyncDisposableStack()
   const servers = stack.use(new ServerGroup())
-  const { address, settings, createTopic, leaderOf, untilReplicated, ...competitor } = await start(servers, options)
+  const {
+    address,
+    settings,
+    createTopic,
+    leaderOf,
+    untilReplicated,
+    load: runOwnLoad,
+    ...rest
+  } = await start(servers, options)
   stack.move()
   const load = async (load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> =>
     client === null
-      ? (competitor.load?.(load, signal) ?? null)
+      ? (runOwnLoad?.(load, signal) ?? null)
       : runLoad({ ...load, client, address, serverPids: servers.pids() }, options.nodeFlags, signal)
   const system: RunningSystem = {
+    ...rest,
     settings,
     createTopic,
     runLoad: load,

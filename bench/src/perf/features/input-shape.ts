@@ -18,7 +18,7 @@ type Field =
   | { readonly kind: 'list'; readonly item: Field }
   | { readonly kind: 'object'; readonly members: Readonly<Record<string, Field>> }
 
-type Draw = (bound: number) => number
+export type Draw = (bound: number) => number
 
 export const PARTITION_COUNT = 6
 const WORDS = [
@@ -134,7 +134,7 @@ function mapMembers(members: Readonly<Record<string, Field>>, map: (field: Field
 }
 
 /** Returns a function that draws integers below its argument. */
-function drawer(seed: number): Draw {
+export function drawer(seed: number): Draw {
   let state = seed | 0
   return (bound) => {
     state = (state + 0x9e3779b9) | 0

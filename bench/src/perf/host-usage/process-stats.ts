@@ -32,6 +32,12 @@ export function readAnonymousRssBytes(pid: number): number {
   return bytesOf(readFileSync(`/proc/${pid}/status`, 'utf8'), 'RssAnon')
 }
 
+/** The calls that read or write a file or a socket. The kernel counts no others. */
+export function readSystemCallCount(pid: number): number {
+  const counts = readFileSync(`/proc/${pid}/io`, 'utf8').matchAll(/^sysc[rw]: (\d+)$/gm)
+  return counts.reduce((sum, [, count]) => sum + Number(count), 0)
+}
+
 /** How long the main thread has been runnable without a CPU; 0 if the kernel does not record that. */
 export function readCpuWaitSeconds(pid: number): number {
   const path = `/proc/${pid}/schedstat`

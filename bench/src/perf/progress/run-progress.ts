@@ -29,7 +29,7 @@ export class RunProgress implements Disposable {
   /** @param planned the contender's name for each planned turn, in order */
   begin(planned: readonly string[]): void {
     this.#plannedContenders = planned
-    if (!process.stderr.isTTY) return
+    if (!process.stderr.isTTY || this.#spinner !== null) return
     const spinner = { interval: REDRAW_INTERVAL_MS, frames: FRAMES }
     this.#spinner = ora({ spinner, discardStdin: false, suffixText: () => this.#formatTimes() }).start(this.#workload)
   }

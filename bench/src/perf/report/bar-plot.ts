@@ -2,7 +2,6 @@
  * Draws an SVG bar chart with one horizontal bar per contender (system under test), grouped by benchmark case. Each bar
  * shows the median, with a label and a whisker from minimum to maximum.
  */
-import { FIGURES } from '../results/figures.ts'
 import { formatNumber } from '../results/statistics.ts'
 import { type Markup, markup } from './markup.ts'
 import type { Palette } from './palette.ts'
@@ -21,7 +20,8 @@ const CASE_HEADING_HEIGHT = 24
 const AXIS_HEIGHT = 20
 const TICK_COUNT = 7
 
-export function barPlot({ figure, title, points }: PlotData, palette: Palette): Markup {
+/** @param digits the decimal places of the labels. */
+export function barPlot({ title, points }: Omit<PlotData, 'figure'>, palette: Palette, digits: number): Markup {
   const max = Math.max(...points.map((point) => point.max)) || 1
   const hasLabels = new Set(points.map(({ contender }) => contender)).size > 1
   const start = hasLabels ? BARS_START_WITH_LABELS : BARS_START_WITHOUT_LABELS
@@ -36,7 +36,7 @@ export function barPlot({ figure, title, points }: PlotData, palette: Palette): 
     }
     for (const point of points.filter((each) => each.case === name)) {
       const label = hasLabels ? point.contender : ''
-      parts.push(bar(point, { x, label, y, color: palette.get(point.contender) ?? '', digits: FIGURES[figure].digits }))
+      parts.push(bar(point, { x, label, y, color: palette.get(point.contender) ?? '', digits }))
       y += ROW_HEIGHT
     }
   }

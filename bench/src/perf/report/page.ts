@@ -4,9 +4,8 @@
  */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, scaledDownWarning, settingsTable } from '../results/run-notes.ts'
-import type { StoredRun } from '../results/stored-runs.ts'
 import { isDisturbed, noiseNotes } from '../results/turn-record.ts'
-import type { ContenderInfo } from '../results/workload-run.ts'
+import type { ContenderInfo, StoredRun } from '../results/workload-run.ts'
 import { DURABILITY_CLASSES, DURABILITY_GUARANTEES, type DurabilityClass } from '../systems/system.ts'
 import { judge, type Verdict } from '../targets/judge.ts'
 import type { Target } from '../targets/target.ts'

@@ -1,7 +1,8 @@
 /** Renders the files in bench/results/latest: the samples, full tables and plots of each published benchmark run. */
 import { renderRun } from '../../terminal/run-text.ts'
 import { machineText } from '../results/run-notes.ts'
-import { type StoredRun, serializeForPublishing } from '../results/stored-runs.ts'
+import { serializeForPublishing } from '../results/stored-runs.ts'
+import type { StoredRun } from '../results/workload-run.ts'
 import type { Target } from '../targets/target.ts'
 import { readmePlots } from './readme-plots.ts'
 

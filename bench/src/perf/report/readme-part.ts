@@ -1,8 +1,8 @@
 /** The part of bench/README.md that `npm run bench -- report` writes: targets and figures of the published runs. */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, scaledDownWarning } from '../results/run-notes.ts'
-import type { StoredRun } from '../results/stored-runs.ts'
 import { isDisturbed, noiseNotes } from '../results/turn-record.ts'
+import type { StoredRun } from '../results/workload-run.ts'
 import { judge } from '../targets/judge.ts'
 import type { Target } from '../targets/target.ts'
 import { targetTable } from '../targets/target-table.ts'
@@ -37,6 +37,7 @@ function runSection(run: StoredRun): string {
   return [
     `### ${workload.title}`,
     `${workload.description} Workload: \`${workload.name}\` ([all figures](results/latest/${tablesFileOf(run)})).`,
+    ...(run.runCount ? [`Each figure is the median of ${run.runCount} complete runs, with its range.`] : []),
     ...warnings,
     ...readmePlots(run).map(({ file, title }) => `![${title}](results/latest/${file})`),
     ...figureTables(samples, { isBrief: true, leadsWithCpu: isDisturbed(turns) }).map(

@@ -5,11 +5,12 @@
  */
 
 import type { Sample } from '../results/samples.ts'
-import type { StoredRun } from '../results/stored-runs.ts'
+import type { StoredRun } from '../results/workload-run.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { paletteOf } from './palette.ts'
 import { drawPlot } from './plot.ts'
 import { plotsOf } from './plot-data.ts'
+import { RATIO_PLOT_TITLE, ratioPlot } from './ratio-plot.ts'
 import { timePlot } from './time-plot.ts'
 
 export interface ReadmePlot {
@@ -27,6 +28,8 @@ export function readmePlots({ workload, samples, contenders }: StoredRun): Readm
     const svg = timePlot(samples).text.replace('>', `>${STYLE}`)
     return [{ file: `${workload.name}.svg`, title: 'from the start of the run to its end', svg: `${svg}\n` }]
   }
+  const ratios = ratioPlot(samples)?.text.replace('>', `>${STYLE}`)
+  if (ratios !== undefined) return [{ file: `${workload.name}.svg`, title: RATIO_PLOT_TITLE, svg: `${ratios}\n` }]
   const palette = paletteOf(contenders.map(({ name }) => name))
   const plotOf = (name: string, selected: readonly Sample[]): ReadmePlot[] => {
     const [plot] = plotsOf(selected)

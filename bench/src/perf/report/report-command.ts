@@ -2,7 +2,8 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from 'commander'
-import { readNewestRuns, type StoredRun, serializeForPublishing } from '../results/stored-runs.ts'
+import { readNewestRuns, serializeForPublishing } from '../results/stored-runs.ts'
+import type { StoredRun } from '../results/workload-run.ts'
 import { readTargets } from '../targets/target.ts'
 import { reportPage } from './page.ts'
 import { publishedFiles } from './published-files.ts'
@@ -47,6 +48,10 @@ export function reportCommand(): Command {
 
 /** Replaces all published results, so that no results from an earlier release remain. */
 async function publishRuns(measured: readonly StoredRun[]): Promise<void> {
+  for (const { workload, runCount = 0 } of measured) {
+    const { name, runCountMin = 0 } = workload
+    if (runCount < runCountMin) throw new RangeError(`${name} needs ${runCountMin} complete runs of one commit`)
+  }
   // Round the samples as they will be stored, so that tables and plots are rendered from the stored values.
   const runs = measured.map((run) => JSON.parse(serializeForPublishing(run)) as StoredRun)
   const targets = await readTargets()

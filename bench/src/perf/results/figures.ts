@@ -10,6 +10,11 @@ const higher = (title: string, digits = 0): Figure => ({ title, digits, better: 
 const lower = (title: string, digits = 2): Figure => ({ title, digits, better: 'lower' })
 
 export const FIGURES = {
+  mixRate: higher('records/s'),
+  mixRecordsPerCore: higher('records/s per core of the brokers'),
+  countSystemCalls: lower('reads and writes', 1),
+  countRaftMessages: lower('Raft messages', 1),
+  countAllocatedKibibytes: lower('KiB allocated', 0),
   writeRecordsPerSecond: higher('written records/s'),
   writeMegabytesPerSecond: higher('written MB/s', 1),
   writeServerCpuSecondsPerGigabyte: lower('server CPU s/GB written'),
@@ -114,6 +119,9 @@ export interface FigureGroup {
 
 /** Each figure belongs to the first group with a matching prefix. The last group matches every name. */
 export const FIGURE_GROUPS: readonly FigureGroup[] = [
+  { title: 'Rate', prefixes: ['mixRate'], plotCount: 1, readmeCount: 1 },
+  { title: 'Records per core', prefixes: ['mixRecords'], plotCount: 1, readmeCount: 1 },
+  { title: 'Work of the brokers for 1,000 records', prefixes: ['count'], plotCount: 0, readmeCount: 0 },
   {
     title: 'Writing',
     prefixes: ['write'],

@@ -58,7 +58,12 @@ function machine(): Machine {
 }
 
 async function versions(): Promise<Versions> {
-  return { stratalog: await packageVersion(), commit: await commit(), node: process.version, v8: process.versions.v8 }
+  return {
+    stratalog: await packageVersion(),
+    commit: await commitOf(import.meta.dirname),
+    node: process.version,
+    v8: process.versions.v8,
+  }
 }
 
 /** Returns the version of this package, which is also the brokers' version. */
@@ -67,9 +72,9 @@ export async function packageVersion(): Promise<string> {
   return (JSON.parse(manifest) as { readonly version: string }).version
 }
 
-async function commit(): Promise<string | null> {
-  const git = async (...args: string[]) =>
-    (await promisify(execFile)('git', args, { cwd: import.meta.dirname })).stdout.trim()
+/** See {@link Versions.commit}. */
+export async function commitOf(directory: string): Promise<string | null> {
+  const git = async (...args: string[]) => (await promisify(execFile)('git', args, { cwd: directory })).stdout.trim()
   try {
     const hash = await git('rev-parse', '--short=12', 'HEAD')
     return (await git('status', '--porcelain', '--untracked-files=no')) === '' ? hash : `${hash}+`

@@ -1,7 +1,6 @@
 /** Describes the conditions of a benchmark run: the machine, and the versions and settings of the compared systems. */
 import type { FigureTable } from './figure-tables.ts'
-import type { StoredRun } from './stored-runs.ts'
-import type { ContenderInfo } from './workload-run.ts'
+import type { ContenderInfo, StoredRun } from './workload-run.ts'
 
 const GIBIBYTE = 1024 ** 3
 

@@ -30,3 +30,7 @@ export function formatSpread(values: readonly number[], digits: number): string 
   const cell = formatNumber(median, digits)
   return values.length === 1 ? cell : `${cell} (${formatNumber(min, digits)}..${formatNumber(max, digits)})`
 }
+
+export function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, each) => sum + each, 0)
+}

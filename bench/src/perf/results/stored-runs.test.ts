@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { RUN_SCHEMA_VERSION } from './run-file.ts'
-import { readNewestRuns, readRun, type StoredRun, serializeForPublishing } from './stored-runs.ts'
+import { readNewestRuns, readRun, serializeForPublishing } from './stored-runs.ts'
+import type { StoredRun } from './workload-run.ts'
 
 const run = (name: string, at: string) =>
   ({

@@ -2,10 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
-import { RUN_SCHEMA_VERSION, type RunHeader } from './run-file.ts'
-import type { WorkloadRun } from './workload-run.ts'
-
-export interface StoredRun extends RunHeader, WorkloadRun {}
+import { combineRuns } from './repeated-runs.ts'
+import { RUN_SCHEMA_VERSION } from './run-file.ts'
+import type { StoredRun } from './workload-run.ts'
 
 const SIGNIFICANT_DIGITS = 5
 
@@ -25,17 +24,19 @@ export async function readRun(path: string): Promise<StoredRun> {
   return run
 }
 
-/** The newest run of each workload in a directory, in order of name; other files are ignored. */
+/** The newest run of each workload, or its combined runs, in a directory, in order of name; other files are ignored. */
 export async function readNewestRuns(directory: string): Promise<StoredRun[]> {
   const files = (await readdir(directory)).filter((file) => file.endsWith('.json')).sort()
-  const newest = new Map<string, StoredRun>()
+  const runs: StoredRun[] = []
   for (const file of files) {
     const run = asRun(await readFile(join(directory, file), 'utf8'))
-    if (run === null) continue
-    const known = newest.get(run.workload.name)
-    if (known === undefined || known.at < run.at) newest.set(run.workload.name, run)
+    if (run !== null) runs.push(run)
   }
-  return [...newest.values()].sort((a, b) => (a.workload.name < b.workload.name ? -1 : 1))
+  const byWorkload = Map.groupBy(
+    runs.sort((a, b) => a.at.localeCompare(b.at)),
+    ({ workload }) => workload.name,
+  )
+  return Array.from(byWorkload.values(), combineRuns).sort((a, b) => (a.workload.name < b.workload.name ? -1 : 1))
 }
 
 function asRun(text: string): StoredRun | null {

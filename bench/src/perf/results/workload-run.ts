@@ -2,6 +2,7 @@
 import type { ProcessProfile } from '../profiles/profile-summary.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 import type { Workload } from '../workload/workload.ts'
+import type { RunHeader } from './run-file.ts'
 import type { Sample } from './samples.ts'
 import type { TurnRecord } from './turn-record.ts'
 
@@ -23,4 +24,9 @@ export interface WorkloadRun {
   /** One entry per contender and repetition of the workload. */
   readonly turns: readonly TurnRecord[]
   readonly samples: readonly Sample[]
+}
+
+export interface StoredRun extends RunHeader, WorkloadRun {
+  /** Set if this combines several runs; see repeated-runs.ts. */
+  readonly runCount?: number
 }

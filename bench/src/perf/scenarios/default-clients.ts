@@ -3,8 +3,8 @@
  * library runs with its own default settings. All cases share one cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '@stratalog/broker/testing'
 import { z } from 'zod'
+import { BenchCertificate } from '../cluster/server-certificate.ts'
 import { DEFAULT_BATCHING } from '../load/job.ts'
 import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
 import type { RunningSystem, SystemLoad } from '../systems/system.ts'
@@ -76,11 +76,8 @@ interface CaseRun {
 }
 
 export const defaultClientsScenario = defineScenario(parametersSchema, async ({ cells }, context) => {
-  using files = new CertificateDirectory()
-  const ca = newCertificateAuthority()
-  const server = newServerCertificate(ca)
-  files.write({ cert: `${server.key}\n${server.certificate}`, ca: ca.certificate })
-  const { 'tls.cert.file': file, 'tls.ca.file': caFile } = files.settings
+  using certificate = new BenchCertificate()
+  const { caFile } = certificate
   const usesTls = cells.some((cell) => cell.kind === 'bulk' && cell.readsWithTls)
   const measure = async ({ system, directory }: Turn): Promise<ContenderSample[]> => {
     const samples: ContenderSample[] = []
@@ -106,7 +103,7 @@ export const defaultClientsScenario = defineScenario(parametersSchema, async ({ 
     }
     return samples
   }
-  return await runEachContender(context, measure, usesTls ? { certificate: { file } } : {})
+  return await runEachContender(context, measure, usesTls ? { certificate } : {})
 })
 
 function measureCase(cell: z.infer<typeof caseSchema>, run: CaseRun): Promise<Figures> {

@@ -13,6 +13,7 @@ import { physicalScenario } from './physical.ts'
 import { processesScenario } from './processes.ts'
 import { queuesScenario } from './queues.ts'
 import type { Scenario } from './scenario.ts'
+import { serviceMixScenario } from './service-mix.ts'
 import { soakScenario } from './soak.ts'
 import { streamProcessingScenario } from './stream-processing.ts'
 import { tableFreshnessScenario } from './table-freshness.ts'
@@ -40,6 +41,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   metadata: metadataScenario,
   physical: physicalScenario,
   processes: processesScenario,
+  'service-mix': serviceMixScenario,
   soak: soakScenario,
   'table-freshness': tableFreshnessScenario,
   'upsert-memory': upsertMemoryScenario,

@@ -30,6 +30,8 @@ export interface ScenarioContext {
   /** Settings for Stratalog's brokers; see docs/config.md. */
   readonly brokerSettings: Readonly<Record<string, string>>
   readonly nodeFlags: readonly string[]
+  /** Called with the contender of each turn, if a scenario has other turns than one per contender and round. */
+  readonly onPlanned: (contenders: readonly string[]) => void
   readonly onTurnStart: (turn: TurnId) => void
   readonly onTurnEnd: (turn: TurnRecord) => void
   /** Called with the names of the contenders that will run again. */

@@ -16,6 +16,7 @@ async function keptTurns(rounds: number, repeats: number, steals: readonly numbe
     outDirectory: '',
     brokerSettings: {},
     nodeFlags: [],
+    onPlanned: ignore,
     onTurnStart: ignore,
     onTurnEnd: ignore,
     onRoundRepeated: ignore,

@@ -108,27 +108,37 @@ export function runTurn(
   setUp: TurnSetUp = {},
 ): Promise<readonly ContenderSample[]> {
   return inScratchDirectory(context.outDirectory, async (directory) => {
-    const { durabilityClass, client } = contender
-    const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
-    const { brokerSettings } = context
-    const nodeFlags = withProfileSubdirectory(context.nodeFlags, profileDirectoryName(contender))
-    const options = {
-      durabilityClass,
-      client,
-      brokerCount,
-      directory,
-      brokerSettings,
-      nodeFlags,
-      tiering: setUp.tiering,
-      certificate: setUp.certificate,
-    }
     await using volumes = setUp.volumes
     const prepareDataDirectory = volumes && ((path: string) => volumes.attach(path))
-    await using system = await contender.kind.start({ ...options, prepareDataDirectory })
-    context.onSettings(contender, system.settings)
+    const { tiering, certificate } = setUp
+    await using system = await startSystem(context, contender, directory, {
+      tiering,
+      certificate,
+      prepareDataDirectory,
+    })
     if (context.contenders.some(({ kind }) => kind.name === 'kafka')) await warmUpServers(system, directory, context)
     return await measure({ contender, system, round, directory })
   })
+}
+
+export async function startSystem(
+  context: ScenarioContext,
+  contender: Contender,
+  directory: string,
+  options: Partial<StartOptions>,
+): Promise<RunningSystem> {
+  const { durabilityClass, client } = contender
+  const system = await contender.kind.start({
+    durabilityClass,
+    client,
+    brokerCount: isReplicated(durabilityClass) ? BROKER_COUNT : 1,
+    directory,
+    brokerSettings: context.brokerSettings,
+    nodeFlags: withProfileSubdirectory(context.nodeFlags, profileDirectoryName(contender)),
+    ...options,
+  })
+  context.onSettings(contender, system.settings)
+  return system
 }
 
 /** Directory for the profiles of all turns of a contender. */

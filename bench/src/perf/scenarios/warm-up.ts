@@ -17,16 +17,11 @@ const LEVEL_SHARE = 0.95
 const COMPILING_CORES_MAX = 0.1
 const ATTEMPTS_MAX = 12
 
-export async function warmUpServers(
-  system: RunningSystem,
-  directory: string,
-  { scale, onProgress }: Pick<ScenarioContext, 'scale' | 'onProgress'>,
-): Promise<void> {
+type WarmUpContext = Pick<ScenarioContext, 'scale' | 'onProgress'>
+
+export async function warmUpServers(system: RunningSystem, directory: string, context: WarmUpContext): Promise<void> {
   await system.createTopic(TOPIC)
-  const costs: number[] = []
-  for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX;) {
-    const readCompilingCores = watchCompilers(system)
-    if (costs.length === WINDOW_COUNT_MAX) throw new Error(`the servers are not warm after ${costs.length} windows`)
+  await untilLevel(system, context, async (secondsMax) => {
     const written = await system.runLoad({
       kind: 'produce',
       topic: TOPIC.name,
@@ -35,11 +30,25 @@ export async function warmUpServers(
       valueBytes: 100,
       recordCount: 100 * MILLION,
       warmUpCount: 1,
-      secondsMax: WINDOW_SECONDS * Math.min(1, scale),
+      secondsMax,
       placement: 'by-client',
       kafkaSettings: { 'batch.size': '1024', 'buffer.memory': '1048576' },
     })
-    costs.push((totalServerCpuSeconds(written!) * MILLION) / written!.records)
+    return (totalServerCpuSeconds(written!) * MILLION) / written!.records
+  })
+}
+
+/** @param runWindow runs a load for that long, and returns the servers' CPU time per record, in µs. */
+export async function untilLevel(
+  system: RunningSystem,
+  { scale, onProgress }: WarmUpContext,
+  runWindow: (seconds: number) => Promise<number>,
+): Promise<void> {
+  const costs: number[] = []
+  for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX;) {
+    const readCompilingCores = watchCompilers(system)
+    if (costs.length === WINDOW_COUNT_MAX) throw new Error(`the servers are not warm after ${costs.length} windows`)
+    costs.push(await runWindow(WINDOW_SECONDS * Math.min(1, scale)))
     compilingCores = readCompilingCores()
     onProgress(`  warm-up: ${costs.at(-1)!.toFixed(1)} µs per record, ${compilingCores.toFixed(2)} cores compiling`)
   }

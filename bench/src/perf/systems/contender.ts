@@ -3,6 +3,7 @@
  * which defines what an acknowledgement guarantees.
  */
 import { KNOWN_SYSTEMS } from './known-systems.ts'
+import { comparedSystems, stratalogSystem } from './stratalog-system.ts'
 import { DURABILITY_CLASSES, type DurabilityClass, type SystemKind } from './system.ts'
 
 export interface Contender {
@@ -27,4 +28,14 @@ export function parseContender(text: string): Contender {
   const chosen = client ?? kind.clients[0] ?? ''
   if (!kind.clients.includes(chosen)) throw new RangeError(`contender ${text}: clients are ${kind.clients.join(', ')}`)
   return { kind, client: chosen, durabilityClass, name: chosen === kind.clients[0] ? system : `${system}/${chosen}` }
+}
+
+/** Follows a contender of Stratalog with the same one from another checkout, if there is one. */
+export function withBaseline(contender: Contender, checkout: string | undefined): Contender[] {
+  if (checkout === undefined || contender.kind !== stratalogSystem) return [contender]
+  const { current, baseline } = comparedSystems(checkout)
+  return [
+    { ...contender, kind: current },
+    { ...contender, kind: baseline, name: contender.name.replace(current.name, baseline.name) },
+  ]
 }

@@ -5,16 +5,18 @@ import { createClient } from '@stratalog/client'
 import { DevCluster } from 'stratalog'
 import { leaderOfFirstPartition } from '../../leader-of-first-partition.ts'
 import { waitForPartitions } from '../cluster/partition-health.ts'
-import { createTopic } from '../cluster/topics.ts'
+import { createTopic, deleteTopic } from '../cluster/topics.ts'
 import { runJavaLoad } from '../competitors/kafka/java-load.ts'
 import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
 import { childPidsOf } from '../host-usage/process-stats.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
-import { packageVersion } from '../results/run-file.ts'
+import { commitOf, packageVersion } from '../results/run-file.ts'
+import { sumOf } from '../results/statistics.ts'
 import { bundledCliFlags } from './installed-command.ts'
 import {
+  type BrokerCounts,
   type CrashableSystem,
   type Installation,
   isFsynced,
@@ -30,26 +32,58 @@ export const stratalogSystem: SystemKind = {
   title: 'Stratalog',
   // The durability classes that it supports; see system.ts.
   classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
-  clients: ['stratalog', 'java'],
+  clients: ['stratalog', 'java', 'librdkafka'],
   recipe: null,
   installation: stratalogInstallation,
-  start: async (options) => {
-    const { brokerCount, directory, brokerSettings, nodeFlags } = options
-    const commandFlags = await bundledCliFlags()
-    for (let brokerId = 1; brokerId <= brokerCount; brokerId++) {
-      await options.prepareDataDirectory?.(join(directory, `broker-${brokerId}`))
-    }
-    const cluster = await DevCluster.start({
-      brokerCount,
-      dataDir: directory,
-      basePort: 0,
-      // The brokers compete with the clients for the cores on the same terms as the other systems' servers.
-      isDetached: false,
-      settings: { 'log.level': 'warn', ...tieringSettings(options), ...tlsSettings(options), ...brokerSettings },
-      nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
-    })
-    return new StratalogSystem(cluster, options)
-  },
+  start: async (options) => await startCluster(DevCluster, await bundledCliFlags(), options),
+}
+
+/**
+ * The two sides of a comparison with another built checkout. Only this one gets the broker settings. Neither starts from
+ * a bundle, which the other could not use.
+ */
+export function comparedSystems(checkout: string): { readonly current: SystemKind; readonly baseline: SystemKind } {
+  const startBaseline = async (options: StartOptions): Promise<RunningSystem> => {
+    const other = await import(pathToFileURL(join(checkout, 'deploy/dist/index.js')).href)
+    return await startCluster(other.DevCluster, [], { ...options, brokerSettings: {} })
+  }
+  return {
+    current: { ...stratalogSystem, start: (options) => startCluster(DevCluster, [], options) },
+    baseline: {
+      ...stratalogSystem,
+      name: 'baseline',
+      title: 'Stratalog, baseline',
+      installation: async () => ({ kind: 'installed', version: (await commitOf(checkout)) ?? 'without a commit' }),
+      start: startBaseline,
+    },
+  }
+}
+
+async function startCluster(
+  clusters: typeof DevCluster,
+  commandFlags: readonly string[],
+  options: StartOptions,
+): Promise<RunningSystem> {
+  const { brokerCount, directory, brokerSettings, nodeFlags } = options
+  for (let brokerId = 1; brokerId <= brokerCount; brokerId++) {
+    await options.prepareDataDirectory?.(join(directory, `broker-${brokerId}`))
+  }
+  const cluster = await clusters.start({
+    brokerCount,
+    dataDir: directory,
+    basePort: 0,
+    // The brokers compete with the clients for the cores on the same terms as the other systems' servers.
+    isDetached: false,
+    settings: {
+      'log.level': 'warn',
+      ...(options.deletesPromptly && { 'retention.check.ms': '10000' }),
+      ...tieringSettings(options),
+      ...tlsSettings(options),
+      ...brokerSettings,
+    },
+    nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
+  })
+  return new StratalogSystem(cluster, options)
 }
 
 /** Returns the cluster, for scenarios that support only Stratalog. Throws for other systems. */
@@ -90,6 +124,27 @@ class StratalogSystem implements CrashableSystem {
     const replicationFactor = this.#options.brokerCount
     const configs = { 'flush.policy': flushPolicyOf(this.#options), ...given }
     await createTopic(this.cluster.bootstrap, { name, partitionCount, replicationFactor, configs })
+  }
+
+  deleteTopic(name: string): Promise<void> {
+    return deleteTopic(this.cluster.bootstrap, name)
+  }
+
+  clientAddress(): string {
+    return this.cluster.bootstrap
+  }
+
+  async counts(): Promise<BrokerCounts> {
+    const scrape = async (address: string): Promise<string> => await (await fetch(`http://${address}/metrics`)).text()
+    const pages = await Promise.all(this.cluster.bootstrap.split(',').map(scrape))
+    const totalOf = (name: string): number | undefined => {
+      const values = pages.map((page) => Number(new RegExp(`^${name} (.+)$`, 'm').exec(page)?.[1]))
+      return values.some(Number.isNaN) ? undefined : sumOf(values)
+    }
+    return {
+      raftMessages: totalOf('stratalog_raft_messages_sent_total'),
+      allocatedBytes: totalOf('nodejs_heap_allocated_bytes_total'),
+    }
   }
 
   runLoad(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> {
@@ -140,8 +195,8 @@ function tieringSettings({ tiering, directory }: StartOptions): Record<string, s
 }
 
 /** Stratalog is always installed. A Kafka client that is used with it must be installed separately. */
-async function stratalogInstallation(client = ''): Promise<Installation> {
-  const clientInstallation = client === 'java' ? await kafkaInstallation() : null
+async function stratalogInstallation(client = 'stratalog'): Promise<Installation> {
+  const clientInstallation = client === 'stratalog' ? null : await kafkaInstallation()
   return clientInstallation?.kind === 'missing'
     ? clientInstallation
     : { kind: 'installed', version: await packageVersion() }

@@ -53,6 +53,8 @@ export interface StartOptions {
   readonly tiering?: TieringOptions | undefined
   /** If set, Stratalog and Kafka also accept TLS with this certificate. */
   readonly certificate?: ServerCertificate | undefined
+  /** Whether Stratalog and Kafka apply retention within seconds. */
+  readonly deletesPromptly?: boolean
   /** Stratalog and Kafka call it for each server's data directory before they use it. It may create the directory. */
   readonly prepareDataDirectory?: ((path: string) => Promise<void>) | undefined
 }
@@ -93,6 +95,12 @@ export interface SystemTopic {
   readonly configs?: Readonly<Record<string, string>>
 }
 
+/** The totals of Stratalog's brokers so far. An earlier release may lack them. */
+export interface BrokerCounts {
+  readonly raftMessages: number | undefined
+  readonly allocatedBytes: number | undefined
+}
+
 /** A started system. Disposing of it stops its processes but keeps its directory. */
 export interface RunningSystem extends AsyncDisposable {
   /** The settings that affect performance, for the report. */
@@ -100,6 +108,10 @@ export interface RunningSystem extends AsyncDisposable {
   /** Process ids of the servers by name, such as `broker 1`. */
   pids(): Readonly<Record<string, number>>
   createTopic(topic: SystemTopic): Promise<void>
+  /** This and `clientAddress` exist for Stratalog and Kafka. */
+  deleteTopic?(name: string): Promise<void>
+  clientAddress?(usesTls: boolean): string
+  counts?(): Promise<BrokerCounts>
   /** Runs a load in a separate process. Returns null if the client does not support the load. */
   runLoad(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null>
 }

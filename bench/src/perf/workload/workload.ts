@@ -23,6 +23,8 @@ const workloadSchema = z.strictObject({
   sets: z.array(z.enum(['smoke', 'core'])).default([]),
   isLong: z.boolean().default(false),
   rounds: z.int().min(1).default(5),
+  /** If set, the published figures are the medians of at least this many runs. */
+  runCountMin: z.int().min(1).optional(),
   /**
    * Each is `system@class` or `system/client@class`, where `class` is a durability class. Systems that are not
    * installed are skipped.

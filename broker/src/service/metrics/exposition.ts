@@ -3,6 +3,7 @@
  *
  * prom-client is loaded on the first request, so that it takes no memory in a broker that is never scraped.
  */
+import { getHeapStatistics } from 'node:v8'
 import type { Registry } from 'prom-client'
 import type { Histogram } from '../../runtime/histogram.ts'
 import { loadModule } from '../../runtime/load-module.ts'
@@ -35,6 +36,14 @@ interface Sample {
 
 /** Process metrics that are omitted, because collecting them visits every handle or open file. There may be 100,000. */
 const OMITTED_METRICS = /^(nodejs_active_|process_open_fds$)/
+
+const ALLOCATED_BYTES = {
+  name: 'nodejs_heap_allocated_bytes_total',
+  async get(): Promise<MetricFamily> {
+    const values = [{ labels: {}, value: getHeapStatistics().total_allocated_bytes }]
+    return { name: this.name, help: 'Bytes allocated on the heap, including collected ones.', type: 'counter', values }
+  },
+}
 
 /** The prom-client module and its process metrics, which cover the whole process, even if it hosts several brokers. */
 interface ProcessMetricsSource {
@@ -83,6 +92,7 @@ async function loadClient(): Promise<ProcessMetricsSource> {
   const registry = new client.Registry()
   client.collectDefaultMetrics({ register: registry })
   for (const { name } of registry.getMetricsAsArray()) if (OMITTED_METRICS.test(name)) registry.removeSingleMetric(name)
+  registry.registerMetric(ALLOCATED_BYTES as never)
   return { client, registry }
 }
 

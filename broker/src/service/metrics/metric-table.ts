@@ -119,6 +119,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     ),
     stratalog_elections_total: counter('Elections in which a replica on this broker was a candidate.'),
     stratalog_elections_won_total: counter('Elections won by a replica on this broker.'),
+    stratalog_raft_messages_sent_total: counter('Raft messages that replicas on this broker have sent.'),
     stratalog_peer_up: gauge('1 if this broker is connected to the peer, else 0. Omits standby brokers.', 'peer'),
   },
   Sites: {

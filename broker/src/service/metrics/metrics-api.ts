@@ -191,6 +191,7 @@ function* partitionActivityReadings(context: PartitionContext): Generator<Readin
   yield reading('stratalog_replication_duration_seconds', meters.commitLatency)
   yield reading('stratalog_elections_total', meters.campaignCount)
   yield reading('stratalog_elections_won_total', meters.winCount)
+  yield reading('stratalog_raft_messages_sent_total', meters.sentMessageCount)
   yield reading('stratalog_replica_repairs_total', repairPeers?.totals.repairCount ?? 0)
   yield reading('stratalog_replica_repair_bytes_total', repairPeers?.totals.fetchedBytes ?? 0)
   if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)

@@ -15,6 +15,7 @@ interface Admin {
     readonly topics: ReadonlyMap<string, { readonly partitions: readonly Partition[] }>
   }>
   createTopics(options: object): Promise<unknown>
+  deleteTopics(options: { readonly topics: readonly string[] }): Promise<void>
   close(): Promise<void>
 }
 
@@ -57,6 +58,10 @@ export class KafkaAdmin {
       if (withLeaderCount !== partitionCount)
         throw new Error(`${withLeaderCount} of ${partitionCount} partitions have a leader`)
     })
+  }
+
+  deleteTopic(name: string): Promise<void> {
+    return this.#withAdmin((admin) => admin.deleteTopics({ topics: [name] }))
   }
 
   /** Returns the id of the broker that leads partition 0. */

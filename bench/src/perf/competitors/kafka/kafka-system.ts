@@ -21,7 +21,7 @@ export const kafkaSystem: SystemKind = {
   name: 'kafka',
   title: 'Apache Kafka',
   classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
-  clients: ['java'],
+  clients: ['java', 'librdkafka'],
   recipe: kafkaRecipe,
   installation: kafkaInstallation,
   start: (options) => startCompetitor(null, options, startKafka),
@@ -43,6 +43,7 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   await formatStorage(directory, nodes, (node) => ({
     ...nodeProperties(node, nodes),
     ...flushSettings,
+    ...(options.deletesPromptly && { 'log.retention.check.interval.ms': 10_000, 'log.segment.delete.delay.ms': 1000 }),
     ...(options.tiering && tieringProperties(join(directory, 'bucket'), options.tiering, nodes.length)),
   }))
   const serverOptionsOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
@@ -57,16 +58,18 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   const admin = new KafkaAdmin(address)
   await admin.waitForBrokers(brokerCount)
   const configs = topicConfigs(options)
+  const clientAddress = (usesTls: boolean): string => (usesTls ? `127.0.0.1:${nodes[0]!.tls!.port}` : address)
   return {
     address,
+    clientAddress,
+    deleteTopic: (name) => admin.deleteTopic(name),
     settings: { acks: 'all', ...configs },
     createTopic: (topic) =>
       admin.createTopic({ ...topic, configs: { ...configs, ...topic.configs }, replicationFactor: brokerCount }),
     leaderOf: async (topic) => nameOf(await admin.leaderOf(topic)),
     untilReplicated: (topic) => admin.waitForReplicas(topic),
     load: (load, signal) => {
-      const usesTls = load.kafkaSettings?.['security.protocol'] === 'SSL'
-      const target = usesTls ? `127.0.0.1:${nodes[0]!.tls!.port}` : address
+      const target = clientAddress(load.kafkaSettings?.['security.protocol'] === 'SSL')
       return runJavaLoad(load, { address: target, directory, serverPids: servers.pids(), signal })
     },
   }
