@@ -23,7 +23,7 @@ import {
   type RecordQuery,
   type RecordRequest,
 } from '../plain-records/record-types.ts'
-import { MEMORY_COPIES_PER_RECORD, reserveResponseMemory } from '../plain-records/response-memory.ts'
+import { MEMORY_COPIES_PER_RECORD, recordBytesOf, reserveResponseMemory } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { DecodedMatches } from '../record-search/decoded-matches.ts'
 import { filterWarnings } from '../record-search/filter-warnings.ts'
@@ -249,7 +249,7 @@ export class FetchApi {
       deniedRecords,
     )
     assertAuthorized(context)
-    if (countsAgainstQuota) quotas.readMeters.spend(context, sizeOf(responses.map(({ records }) => records)))
+    if (countsAgainstQuota) quotas.readMeters.spend(context, recordBytesOf(responses))
     return responses
   }
 

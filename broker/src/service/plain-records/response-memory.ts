@@ -2,9 +2,11 @@
  * Memory accounting for responses that carry plain records (individual records rather than encoded batches). They count
  * against the broker's fetch memory limit, and a read waits while that memory is exhausted.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { atCapacity } from '../../runtime/capacities.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
+import { totalRecordBytes } from '../record-bytes.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 
 /** A record is in memory three times: encoded, in the serialized or decoded response, and in the transport frame. */
@@ -63,10 +65,12 @@ export function hasRecords({ records, decoded = [] }: PartitionRecords): boolean
   return records.length + decoded.length > 0
 }
 
-/** The size of the encoded records. */
 export function recordBytesOf(responses: readonly PartitionRecords[]): number {
   let bytes = 0
-  for (const { records } of responses) for (const { length } of records) bytes += length
+  for (const { records, decoded = [] } of responses) {
+    for (const { length } of records) bytes += length
+    bytes += totalRecordBytes(decoded)
+  }
   return bytes
 }
 

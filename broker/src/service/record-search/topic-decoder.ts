@@ -4,7 +4,14 @@ import type { FetchAccount, Reservation } from '../../runtime/fetch-memory.ts'
 import { MEMORY_COPIES_PER_RECORD } from '../plain-records/response-memory.ts'
 import type { LazySchemaServices } from '../schemas/lazy-schema-services.ts'
 import type { RecordDecoder } from '../schemas/records/record-decoder.ts'
-import type { DecodedRecord, DecodeFailure, PartDecoding, TopicCaller } from '../schemas/records/record-types.ts'
+import {
+  DecodedBytes,
+  type DecodedRecord,
+  type DecodeFailure,
+  type DecodingUse,
+  type PartDecoding,
+  type TopicCaller,
+} from '../schemas/records/record-types.ts'
 
 export type DecodingSchemas = Pick<LazySchemaServices, 'recordRegistry' | 'load'>
 
@@ -42,10 +49,13 @@ export class TopicDecoder {
   }
 
   /** Yields all records in order. A chunk is never empty, and its memory is reserved until the next one is requested. */
-  async *chunks(records: readonly LogRecord[]): AsyncGenerator<readonly DecodedRecord[], void, undefined> {
+  async *chunks(
+    records: readonly LogRecord[],
+    use: DecodingUse = 'compared',
+  ): AsyncGenerator<readonly DecodedRecord[], void, undefined> {
     for (let start = 0; start < records.length;) {
       const chars = this.#account.memory.isUnderPressure ? SMALL_CHUNK_CHARS : CHUNK_CHARS
-      const decoded = await this.#decoder.decode(this.#reader, records.slice(start), chars)
+      const decoded = await this.#decoder.decode(this.#reader, records.slice(start), chars, use)
       const reservation = this.#account.open()
       try {
         const chunk = this.#admit(decoded, reservation)
@@ -81,7 +91,11 @@ export class TopicDecoder {
 }
 
 export function decodedSizeOf({ decodedKey, decodedValue }: DecodedRecord): number {
-  return (textOf(decodedKey)?.length ?? 0) + (textOf(decodedValue)?.length ?? 0)
+  return sizeOf(decodedKey) + sizeOf(decodedValue)
+}
+
+function sizeOf(decoding: PartDecoding | undefined): number {
+  return decoding instanceof DecodedBytes ? decoding.bytes.length : (textOf(decoding)?.length ?? 0)
 }
 
 /** Returns null unless the key or value was decoded. */

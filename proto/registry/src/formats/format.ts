@@ -1,7 +1,9 @@
 /** The interface of a schema format. Its functions are synchronous, and do no I/O. */
+
 import { StratalogError } from '@stratalog/proto'
 import type { SchemaSource } from '../schema-types.ts'
 import type { DataType, DataValue } from '../values/data-type.ts'
+import type { JsonBytes } from '../values/json-bytes.ts'
 
 /** Converts the payloads of one schema. A payload is what follows the schema id and Protobuf's message indexes. */
 export interface PayloadCodec {
@@ -22,6 +24,8 @@ export interface PayloadCodec {
   validate(payload: Buffer): void
   /** Absent fields take their defaults. Errors: ValueError. */
   encode(value: DataValue): Buffer
+  /** For Avro: appends `toJsonText` of `decode`, in one pass. Errors: ValueError, without a path; those of `output`. */
+  writeJson?(payload: Buffer, output: JsonBytes): void
   /** For JSON Schema: `toNative` of `decode`, and `validate` if requested, in one parse. Errors: ValueError. */
   decodeNative?(payload: Buffer, validates: boolean): unknown
   /** For JSON Schema: validates a user's value and returns its payload; null unless it is plain data. Errors: ValueError. */

@@ -9,6 +9,8 @@ import { containsType, type DataType, type DataValue } from '../values/data-type
 import { toJsonText } from '../values/to-json.ts'
 import type { DecodedPart, RecordSchema } from './record-schema.ts'
 
+export { JsonBytes } from '../values/json-bytes.ts'
+
 export interface PayloadJson {
   /** JSON on one line, with all digits of its numbers. */
   readonly text: string
@@ -36,7 +38,11 @@ export function payloadJson(schema: RecordSchema, { codec, value }: DecodedPart)
 export function comparableJson(codec: Pick<PayloadCodec, 'type' | 'declaredJson'>, value: DataValue): string | null {
   const { type, declaredJson } = codec
   if (declaredJson !== undefined) return declaredJson(value as string)
-  return HAS_OTHER_FORM.getOrInsertComputed(type, hasOtherForm) ? toJsonText(type, value, 'comparable') : null
+  return hasComparableJson(codec) ? toJsonText(type, value, 'comparable') : null
+}
+
+export function hasComparableJson({ type, declaredJson }: Pick<PayloadCodec, 'type' | 'declaredJson'>): boolean {
+  return declaredJson !== undefined || HAS_OTHER_FORM.getOrInsertComputed(type, hasOtherForm)
 }
 
 function hasOtherForm(type: DataType): boolean {
@@ -51,6 +57,11 @@ export function schemaFields(part: RecordPart, { schemaKey, message }: DecodedJs
 
 /** The text of the member for a key or value, followed by that of its {@link schemaFields}. */
 export function membersText(part: RecordPart, { text, message }: PayloadJson, schemaKey: SchemaKey): string {
+  return `"${part}":${text}${schemaMembersText(part, message, schemaKey)}`
+}
+
+/** The text of {@link schemaFields}, each after a comma. */
+export function schemaMembersText(part: RecordPart, message: string | null, schemaKey: SchemaKey): string {
   const id = typeof schemaKey === 'number' ? `Id":${schemaKey}` : `Guid":"${schemaKey}"`
-  return `"${part}":${text},"${part}Schema${id}${message === null ? '' : `,"${part}Message":${JSON.stringify(message)}`}`
+  return `,"${part}Schema${id}${message === null ? '' : `,"${part}Message":${JSON.stringify(message)}`}`
 }

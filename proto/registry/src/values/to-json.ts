@@ -47,6 +47,12 @@ export function toJsonText(type: DataType, value: DataValue, style: JsonStyle = 
   return WRITERS[style](type)(value as never, 0)
 }
 
+/** Like {@link toJsonText}, for many values of one type. */
+export function jsonWriter(type: DataType): (value: DataValue) => string {
+  const write = WRITERS.exact(type)
+  return (value) => write(value as never, 0)
+}
+
 function writerCompiler(style: JsonStyle): CompileChild {
   return typeCompiler<Write>((type, compileChild) => {
     const write = compile(type, compileChild, style)

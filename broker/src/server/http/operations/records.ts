@@ -17,7 +17,14 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import type { EventStream } from '../streaming-response.ts'
 import { parsePosition, parseTime } from './records/read-position.ts'
-import { type DecodeMode, matchAsJson, recordAsJson, respond, responseText } from './records/record-json.ts'
+import {
+  type DecodeMode,
+  matchAsJson,
+  recordAsJson,
+  respond,
+  responseText,
+  sendDecodedPage,
+} from './records/record-json.ts'
 import { tailHandlers } from './records/tail-handlers.ts'
 import { writingHandlers } from './records/write-handlers.ts'
 
@@ -44,19 +51,17 @@ function readingHandlers(fetch: FetchApi) {
     readRecords: async (call, { topic, partition, from, limit, waitMs, decode }) => {
       const query = { topic, partition, topicId: ANY_TOPIC_ID, ...parsePosition('from', from) }
       const limits = { records: limit, bytes: RESPONSE_BYTES_MAX }
-      const [result] = await fetch.fetchRecords(call, { queries: [query], limits, maxWaitMs: waitMs, isReplay: false })
-      const { error, records, nextOffset, logStartOffset, visibleEnd } = result!
+      const request = { queries: [query], limits, maxWaitMs: waitMs, isReplay: false, isDecoded: true }
+      const [result] = await fetch.fetchRecords(call, request)
+      const { error, records, decoded, nextOffset, logStartOffset, visibleEnd } = result!
       if (error !== null) throw error
-      const all = decodeRecords(records)
+      const all = decoded ?? decodeRecords(records)
       const decoder = decode === undefined ? null : await fetch.openDecoder(call, topic)
       const sent = decoder === null ? all : await whileAuthorized(call, firstChunk(decoder, all))
-      const response = {
-        records: sent.map((record) => recordAsJson(partition, record)),
-        nextOffset: all[sent.length]?.offset ?? nextOffset,
-        logStartOffset,
-        endOffset: visibleEnd,
-      }
-      return respond(call, response, decode)
+      const offsets = { nextOffset: all[sent.length]?.offset ?? nextOffset, logStartOffset, endOffset: visibleEnd }
+      if (decode !== 'json') return { records: sent.map((record) => recordAsJson(partition, record)), ...offsets }
+      sendDecodedPage(call, partition, sent, offsets)
+      return null
     },
     searchRecords: async (call, { topic, filter, cursor = null, before, limit, decode }) => {
       const beforeMs = before === undefined ? null : parseTime('before', before)
@@ -84,7 +89,7 @@ export async function firstChunk(
   decoder: TopicDecoder,
   records: readonly LogRecord[],
 ): Promise<readonly DecodedRecord[]> {
-  for await (const chunk of decoder.chunks(records)) return chunk
+  for await (const chunk of decoder.chunks(records, 'sent')) return chunk
   return []
 }
 

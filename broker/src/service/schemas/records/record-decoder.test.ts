@@ -5,7 +5,7 @@ import { invalidSchema, registryError, SCHEMA_ID_HEADERS, schemaPrefix } from '@
 import { SchemaRegistryClient } from '@stratalog/registry/client'
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts'
 import { ANONYMOUS } from '../../request-context.ts'
-import type { DecodeInput } from '../worker/record-tasks.ts'
+import { type DecodeInput, ITEM } from '../worker/record-tasks.ts'
 import { SchemaThread } from '../worker/schema-thread.ts'
 import { ExternalLookup } from './external-lookup.ts'
 import { RecordDecoder } from './record-decoder.ts'
@@ -94,7 +94,8 @@ test('a schema that exceeds a limit of the thread is suspended, also for tasks t
   // The task fails as if it had timed out at its last payload, if that has the second schema.
   const { state, decode } = setUp(async (name, input, sources) => {
     const output = await thread.run(name, input, sources)
-    const lastKey = (input as DecodeInput).items.at(-1)!.key
+    const { keys, items } = input as DecodeInput
+    const lastKey = keys[items.at(ITEM.keyIndex - ITEM.fieldCount)!]
     if (sources.find(({ key }) => key === lastKey)!.source.schema !== SCHEMAS.get(2)) return output
     failureCount++
     throw invalidSchema('processing it takes too long')

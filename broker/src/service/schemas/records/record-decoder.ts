@@ -10,9 +10,17 @@ import { idHeaderOf, type RecordPart, type SchemaKey, schemaKeyOf } from '@strat
 import type { Clock } from '../../../runtime/clock.ts'
 import { SerialQueue } from '../../../runtime/semaphore.ts'
 import type { KeyedSource } from '../worker/keyed-source.ts'
-import type { DecodeOutput, PayloadItem } from '../worker/record-tasks.ts'
+import { type DecodeDetails, type DecodeInput, type DecodeOutput, ITEM } from '../worker/record-tasks.ts'
 import type { SchemaThread } from '../worker/schema-thread.ts'
-import type { DecodedRecord, DecodeFailure, FailureCause, PartDecoding, TopicCaller } from './record-types.ts'
+import {
+  DecodedBytes,
+  type DecodedRecord,
+  type DecodeFailure,
+  type DecodingUse,
+  type FailureCause,
+  type PartDecoding,
+  type TopicCaller,
+} from './record-types.ts'
 import { type SchemaLookup, unavailable } from './schema-lookup.ts'
 
 /** A key or value that names a schema. */
@@ -24,7 +32,7 @@ interface Part {
   result: PartDecoding | null
 }
 
-interface Payload extends PayloadItem {
+interface Payload {
   readonly part: Part
   readonly source: KeyedSource
   readonly header: Buffer
@@ -39,6 +47,7 @@ interface Suspension {
   readonly untilMs: number
 }
 
+const NO_DETAILS: DecodeDetails = { message: null }
 const NO_HEADER = Buffer.alloc(0)
 const PARTS = ['key', 'value'] as const
 /** A chunk ends after the record with which it reaches one of these limits. */
@@ -84,14 +93,19 @@ export class RecordDecoder {
    * Decodes a prefix of `records`, with at least one record.
    * @param outputCharsMax the prefix ends with the record at which the decoded text reaches this length.
    */
-  async decode(reader: TopicCaller, records: readonly LogRecord[], outputCharsMax: number): Promise<DecodedRecord[]> {
+  async decode(
+    reader: TopicCaller,
+    records: readonly LogRecord[],
+    outputCharsMax: number,
+    use: DecodingUse = 'compared',
+  ): Promise<DecodedRecord[]> {
     const { parts, recordCount } = firstChunkOf(records)
     if (parts.length === 0) return records.slice(0, recordCount)
     const sources = await this.#lookup.find(reader, new Set(parts.map(({ schemaKey }) => schemaKey)))
     const payloads = parts.flatMap((part) => payloadOf(part, records[part.recordIndex]!, sources.get(part.schemaKey)!))
     const finishedCount = (): number => parts.find(({ result }) => result === null)?.recordIndex ?? recordCount
     if (payloads.length > 0) {
-      do await this.#queue.run(() => this.#runTask(payloads, outputCharsMax, reader.caller.signal))
+      do await this.#queue.run(() => this.#runTask(payloads, outputCharsMax, use, reader.caller.signal))
       while (finishedCount() === 0)
     }
     const decoded: DecodedRecord[] = records.slice(0, finishedCount())
@@ -99,51 +113,71 @@ export class RecordDecoder {
       if (recordIndex >= decoded.length || result === null) break
       if ('cause' in result) this.countFailure(result)
       const { offset, timestamp, key, value, headers, decodedKey } = decoded[recordIndex]!
-      const decodings = name === 'key' ? { decodedKey: result } : { decodedKey, decodedValue: result }
-      decoded[recordIndex] = { offset, timestamp, key, value, headers, ...decodings }
+      decoded[recordIndex] =
+        name === 'key'
+          ? { offset, timestamp, key, value, headers, decodedKey: result }
+          : { offset, timestamp, key, value, headers, decodedKey, decodedValue: result }
     }
     return decoded
   }
 
   /** Gives at least one more payload its result. */
-  async #runTask(all: readonly Payload[], outputCharsMax: number, signal: AbortSignal): Promise<void> {
+  async #runTask(
+    all: readonly Payload[],
+    outputCharsMax: number,
+    use: DecodingUse,
+    signal: AbortSignal,
+  ): Promise<void> {
     for (const payload of all) payload.part.result ??= this.#suspensionOf(payload)
     const { payloads, sources } = firstTaskOf(all.filter(({ part }) => part.result === null))
     if (payloads.length === 0) return
     const progress = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
     try {
       signal.throwIfAborted()
-      const items = payloads.map(({ key, headerLength, length }) => ({ key, headerLength, length }))
-      const data = Buffer.concat(payloads.flatMap(({ header, bytes }) => [header, bytes]))
-      const input = { items, payloads: data, outputCharsMax, progress }
-      const outputs = await this.#thread.run('decodePayloads', input, sources)
-      for (const [index, output] of outputs.entries()) this.#setResult(payloads[index]!, output)
+      const input = { ...packed(payloads, sources), outputCharsMax, isCompared: use === 'compared', progress }
+      this.#setResults(payloads, await this.#thread.run('decodePayloads', input, sources), use)
     } catch (error) {
       if (!isStratalogError(error, 'INVALID_SCHEMA')) {
         for (const { part } of payloads) part.result = unavailable(error)
         return
       }
       const culprit = payloads[Atomics.load(progress, 0)]!
-      this.#suspend(culprit, 'limit', error.message, culprit.length >= LARGE_PAYLOAD_BYTES ? LARGE_PAYLOAD_BYTES : 0)
+      this.#suspend(
+        culprit,
+        'limit',
+        error.message,
+        culprit.bytes.length >= LARGE_PAYLOAD_BYTES ? LARGE_PAYLOAD_BYTES : 0,
+      )
     }
   }
 
-  #setResult(payload: Payload, output: DecodeOutput): void {
-    const { part } = payload
-    if ('text' in output) part.result = { ...output, schemaKey: part.schemaKey }
-    else if (output.fault === 'schema') this.#suspend(payload, 'invalid', output.reason, 0)
-    else part.result = failureOf(part, output.fault === 'size' ? 'limit' : 'invalid', output.reason)
+  #setResults(payloads: readonly Payload[], output: DecodeOutput, use: DecodingUse): void {
+    const json = Buffer.from(output.json.buffer)
+    for (let index = 0, start = 0; index < output.ends.length; index++) {
+      const payload = payloads[index]!
+      const { part } = payload
+      const end = output.ends[index]!
+      const details = output.details.get(index) ?? NO_DETAILS
+      if (!('fault' in details)) {
+        part.result =
+          use === 'sent'
+            ? new DecodedBytes(json.subarray(start, end), details.message, part.schemaKey)
+            : { text: json.toString('utf8', start, end), schemaKey: part.schemaKey, ...details }
+      } else if (details.fault === 'schema') this.#suspend(payload, 'invalid', details.reason, 0)
+      else part.result = failureOf(part, details.fault === 'size' ? 'limit' : 'invalid', details.reason)
+      start = end
+    }
   }
 
-  #suspend({ key, part }: Payload, cause: FailureCause, reason: string, payloadBytesMin: number): void {
+  #suspend({ source: { key }, part }: Payload, cause: FailureCause, reason: string, payloadBytesMin: number): void {
     if (this.#suspensions.size >= SUSPENSIONS_MAX) this.#suspensions.delete(this.#suspensions.keys().next().value!)
     this.#suspensions.set(key, { cause, reason, payloadBytesMin, untilMs: this.#clock.monotonicMs() + SUSPENSION_MS })
     part.result = failureOf(part, cause, reason)
   }
 
-  #suspensionOf({ key, length, part }: Payload): DecodeFailure | null {
-    const suspension = this.#suspensions.get(key)
-    if (suspension === undefined || length < suspension.payloadBytesMin) return null
+  #suspensionOf({ source, bytes, part }: Payload): DecodeFailure | null {
+    const suspension = this.#suspensions.get(source.key)
+    if (suspension === undefined || bytes.length < suspension.payloadBytesMin) return null
     return suspension.untilMs > this.#clock.monotonicMs() ? failureOf(part, suspension.cause, suspension.reason) : null
   }
 }
@@ -177,15 +211,35 @@ function payloadOf(part: Part, record: LogRecord, source: KeyedSource | DecodeFa
     return []
   }
   const header = idHeaderOf(record.headers, part.name) ?? NO_HEADER
-  const bytes = record[part.name]!
-  return [{ part, source, key: source.key, header, headerLength: header.length, bytes, length: bytes.length }]
+  return [{ part, source, header, bytes: record[part.name]! }]
+}
+
+function packed(
+  all: readonly Payload[],
+  sources: readonly KeyedSource[],
+): Pick<DecodeInput, 'keys' | 'items' | 'payloads'> {
+  const keys = sources.map(({ key }) => key)
+  const items = new Uint32Array(ITEM.fieldCount * all.length)
+  const payloads = new Uint8Array(all.reduce((sum, { header, bytes }) => sum + header.length + bytes.length, 0))
+  for (let index = 0, position = 0; index < all.length; index++) {
+    const { source, header, bytes } = all[index]!
+    const at = ITEM.fieldCount * index
+    items[at + ITEM.keyIndex] = keys.indexOf(source.key)
+    items[at + ITEM.headerLength] = header.length
+    items[at + ITEM.length] = bytes.length
+    if (header.length > 0) payloads.set(header, position)
+    payloads.set(bytes, position + header.length)
+    position += header.length + bytes.length
+  }
+  return { keys, items, payloads }
 }
 
 function firstTaskOf(all: readonly Payload[]): { readonly payloads: Payload[]; readonly sources: KeyedSource[] } {
   const sources = new Map<string, KeyedSource>()
   let chars = 0
   let count = 0
-  for (const { key, source } of all) {
+  for (const { source } of all) {
+    const { key } = source
     if (!sources.has(key)) {
       if (chars >= TASK_SCHEMA_CHARS_MAX) break
       sources.set(key, source)

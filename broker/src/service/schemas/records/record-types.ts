@@ -12,7 +12,27 @@ export interface DecodeFailure {
   readonly reason: string
 }
 
+/** A decoded key or value that is only passed on, and so need never become a string. */
+export class DecodedBytes implements DecodedJson {
+  readonly bytes: Buffer
+  readonly message: string | null
+  readonly schemaKey: SchemaKey
+
+  constructor(bytes: Buffer, message: string | null, schemaKey: SchemaKey) {
+    this.bytes = bytes
+    this.message = message
+    this.schemaKey = schemaKey
+  }
+
+  get text(): string {
+    return this.bytes.toString()
+  }
+}
+
 export type PartDecoding = DecodedJson | DecodeFailure
+
+/** `sent` gives {@link DecodedBytes}, which keep their whole chunk in memory. `compared` gives what filters need. */
+export type DecodingUse = 'sent' | 'compared'
 
 export interface DecodedRecord extends LogRecord {
   /** Absent if the key names no schema, or was not decoded. Likewise for the value. */

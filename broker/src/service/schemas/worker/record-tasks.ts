@@ -1,30 +1,52 @@
 /** The tasks that convert between payloads and JSON text, for the HTTP API and filters. */
 import { isStratalogError, messageOf, shortText } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
-import { type RecordSchema, readFrame, SCHEMA_ID_HEADERS, ValueError } from '@stratalog/registry'
-import { comparableJson, type PayloadJson, payloadJson } from '@stratalog/registry/decoded-json'
+import {
+  type PayloadCodec,
+  type RecordSchema,
+  readFrame,
+  SCHEMA_ID_HEADERS,
+  ValueError,
+  type WireHeaders,
+} from '@stratalog/registry'
+import {
+  comparableJson,
+  hasComparableJson,
+  JsonBytes,
+  type PayloadJson,
+  payloadJson,
+} from '@stratalog/registry/decoded-json'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 
-export interface PayloadItem {
-  /** The key of the schema's source. */
-  readonly key: string
-  /** The length of its schema id header; 0 if the id is a prefix of the key or value. */
-  readonly headerLength: number
-  /** The length of the key or value. */
-  readonly length: number
-}
+/** The numbers that describe an item of {@link DecodeInput}. The header's length is 0 if the id is a prefix. */
+export const ITEM = { keyIndex: 0, headerLength: 1, length: 2, fieldCount: 3 } as const
 
+/** Lists of objects or strings would take longer to pass between threads than to decode. */
 export interface DecodeInput {
-  readonly items: readonly PayloadItem[]
+  /** The keys of the schemas' sources. */
+  readonly keys: readonly string[]
+  readonly items: Uint32Array
   /** The id header and the key or value of each item, concatenated. */
   readonly payloads: Uint8Array
   /** The task ends early when its output reaches this length, but not before it has decoded a key and a value. */
   readonly outputCharsMax: number
+  /** Whether `comparableText` is needed. */
+  readonly isCompared: boolean
   /** Shared memory for the index of the current item. It identifies the cause if the thread exceeds a limit. */
   readonly progress: Int32Array
 }
 
-export type DecodeOutput = PayloadJson | { readonly fault: 'schema' | 'payload' | 'size'; readonly reason: string }
+export interface DecodeOutput {
+  /** The JSON of the finished items, concatenated. */
+  readonly json: Uint8Array
+  /** Where the JSON of each finished item ends. */
+  readonly ends: Uint32Array
+  /** By index, for the items that have any. */
+  readonly details: ReadonlyMap<number, DecodeDetails>
+}
+
+export type DecodeDetails =
+  Omit<PayloadJson, 'text'> | { readonly fault: 'schema' | 'payload' | 'size'; readonly reason: string }
 
 export interface EncodeInput {
   readonly items: readonly { readonly key: string; readonly message: string | null; readonly text: string }[]
@@ -45,52 +67,93 @@ export interface EncodeOutput {
 
 /** Maximum length of one decoded key or value. */
 const TEXT_CHARS_MAX = 8 * 1024 * 1024
+/** The usual size of JSON, relative to its payload. */
+const USUAL_EXPANSION = 3
 const REASON_CHARS_MAX = 500
-const TOO_LARGE: DecodeOutput = { fault: 'size', reason: `its JSON has more than ${TEXT_CHARS_MAX} characters` }
+const TOO_LARGE: DecodeDetails = { fault: 'size', reason: `its JSON has more than ${TEXT_CHARS_MAX} characters` }
 
-export function decodePayloads(schemas: ParsedSchemas, input: DecodeInput): readonly DecodeOutput[] {
+const NO_HEADERS: WireHeaders = []
+
+export function decodePayloads(schemas: ParsedSchemas, input: DecodeInput): DecodeOutput {
+  const { keys, items, outputCharsMax, isCompared, progress } = input
   const payloads = Buffer.from(input.payloads.buffer, input.payloads.byteOffset, input.payloads.length)
-  const outputs: DecodeOutput[] = []
-  let start = 0
-  let outputChars = 0
-  for (const [index, item] of input.items.entries()) {
-    if (outputChars >= input.outputCharsMax && index >= 2) break
-    Atomics.store(input.progress, 0, index)
-    const headerEnd = start + item.headerLength
-    const end = headerEnd + item.length
-    const output = decodePayload(
-      schemas,
-      item.key,
-      payloads.subarray(start, headerEnd),
-      payloads.subarray(headerEnd, end),
-    )
-    outputs.push(output)
-    // Parsing would be repeated, and fail, for each further payload of this schema.
-    if ('fault' in output && output.fault === 'schema') break
+  const output = new JsonBytes(USUAL_EXPANSION * payloads.length)
+  const ends: number[] = []
+  const allDetails = new Map<number, DecodeDetails>()
+  let detailChars = 0
+  for (let at = 0, start = 0; at < items.length; at += ITEM.fieldCount) {
+    const index = ends.length
+    if (output.length + detailChars >= outputCharsMax && index >= 2) break
+    Atomics.store(progress, 0, index)
+    const headerEnd = start + items[at + ITEM.headerLength]!
+    const end = headerEnd + items[at + ITEM.length]!
+    const headers =
+      headerEnd === start ? NO_HEADERS : [{ key: SCHEMA_ID_HEADERS.value, value: payloads.subarray(start, headerEnd) }]
+    const part = {
+      key: keys[items[at + ITEM.keyIndex]!]!,
+      headers,
+      bytes: payloads.subarray(headerEnd, end),
+      isCompared,
+    }
+    const details = decodePayload(schemas, part, output)
+    ends.push(output.length)
     start = end
-    outputChars +=
-      'text' in output
-        ? output.text.length + (output.comparableText?.length ?? 0) + (output.message?.length ?? 0)
-        : output.reason.length
+    if (details === null) continue
+    allDetails.set(index, details)
+    // Parsing would be repeated, and fail, for each further payload of this schema.
+    if ('fault' in details && details.fault === 'schema') break
+    detailChars +=
+      'fault' in details
+        ? details.reason.length
+        : (details.comparableText?.length ?? 0) + (details.message?.length ?? 0)
   }
-  return outputs
+  return { json: new Uint8Array(output.bytes), ends: Uint32Array.from(ends), details: allDetails }
 }
 
-function decodePayload(schemas: ParsedSchemas, key: string, header: Buffer, bytes: Buffer): DecodeOutput {
+interface EncodedPart {
+  readonly key: string
+  readonly headers: WireHeaders
+  readonly bytes: Buffer
+  readonly isCompared: boolean
+}
+
+/** Appends the JSON, unless there is a fault. */
+function decodePayload(schemas: ParsedSchemas, part: EncodedPart, output: JsonBytes): DecodeDetails | null {
   try {
-    const schema = schemas.get(key)
-    const headers = header.length === 0 ? [] : [{ key: SCHEMA_ID_HEADERS.value, value: header }]
-    const decoded = schema.decode(bytes, headers, 'value')
+    const schema = schemas.get(part.key)
+    const { codec, payload } = schema.payloadOf(part.bytes, part.headers, 'value')
+    const needsComparable = part.isCompared && hasComparableJson(codec)
+    if (!needsComparable && tryWriteJson(codec, payload, output)) return null
+    const value = codec.decode(payload)
     // Field names are repeated for each element of a list, so a small payload can have gigabytes of JSON.
-    if (remainingChars(decoded.value, TEXT_CHARS_MAX) < 0) return TOO_LARGE
-    const json = payloadJson(schema, decoded)
-    if (json.text.length > TEXT_CHARS_MAX) return TOO_LARGE
-    const comparableText = comparableJson(decoded.codec, decoded.value)
-    return comparableText === null || comparableText === json.text ? json : { ...json, comparableText }
+    if (remainingChars(value, TEXT_CHARS_MAX) < 0) return TOO_LARGE
+    const { text, message } = payloadJson(schema, { codec, value })
+    if (text.length > TEXT_CHARS_MAX) return TOO_LARGE
+    const comparableText = needsComparable ? comparableJson(codec, value)! : text
+    output.appendText(text)
+    if (comparableText !== text) return { message, comparableText }
+    return message === null ? null : { message }
   } catch (error) {
     const fault = isStratalogError(error, 'INVALID_SCHEMA') ? 'schema' : 'payload'
     return { fault, reason: shortText(messageOf(error), REASON_CHARS_MAX) }
   }
+}
+
+/** If this fails, decoding the value gives the exact reason. */
+function tryWriteJson(codec: PayloadCodec, payload: Buffer, output: JsonBytes): boolean {
+  if (codec.writeJson === undefined) return false
+  const start = output.length
+  output.lengthMax = start + TEXT_CHARS_MAX
+  try {
+    codec.writeJson(payload, output)
+    if (output.length <= output.lengthMax) return true
+  } catch (error) {
+    if (!(error instanceof ValueError || error instanceof RangeError)) throw error
+  } finally {
+    output.lengthMax = Number.POSITIVE_INFINITY
+  }
+  output.length = start
+  return false
 }
 
 /** Subtracts a lower bound of the value's JSON length from `chars`, and stops when the result is negative. */

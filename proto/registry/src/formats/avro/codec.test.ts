@@ -3,10 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { fromInput } from '../../values/from-input.ts'
+import { JsonBytes } from '../../values/json-bytes.ts'
 import { toJsonText } from '../../values/to-json.ts'
 import { toNative } from '../../values/to-native.ts'
 import { ValueError } from '../../values/value-error.ts'
-import type { ParsedSchema } from '../format.ts'
+import type { ParsedSchema, PayloadCodec } from '../format.ts'
 import { parseAvro } from './index.ts'
 
 function parse(schema: unknown): ParsedSchema {
@@ -188,4 +189,43 @@ test('resolution fails only the values that the reader cannot represent', () => 
   assert.equal(resolve(decimal(1), decimal(2), 150n), 15n)
   assert.throws(() => resolve(decimal(1), decimal(2), 151n), /1 fractional digits/)
   assert.throws(() => resolve(record('R', field('x', 'int')), record('R'), {}), /field x: .*no default/)
+})
+
+/** The JSON of a payload through its value, and written directly; null for an invalid payload. */
+function bothJsonTexts(codec: PayloadCodec, payload: Buffer): (string | null)[] {
+  const throughValue = (): string => toJsonText(codec.type, codec.decode(payload))
+  const direct = (): string => {
+    const output = new JsonBytes(1)
+    codec.writeJson!(payload, output)
+    return output.bytes.toString()
+  }
+  return [throughValue, direct].map((write) => {
+    try {
+      return write()
+    } catch (error) {
+      assert.ok(error instanceof ValueError)
+      return null
+    }
+  })
+}
+
+test('a payload that is written as JSON directly gives the text of its value, also if it is damaged', async () => {
+  await fc.assert(
+    fc.property(WIDE_VALUE, fc.nat(), fc.nat(255), (value, position, byte) => {
+      const payload = WIDE.encode(value as never)
+      assert.deepEqual(bothJsonTexts(WIDE, payload), Array(2).fill(toJsonText(WIDE.type, WIDE.decode(payload))))
+      payload[position % payload.length] = byte
+      const [throughValue, direct] = bothJsonTexts(WIDE, payload)
+      assert.equal(direct, throughValue)
+    }),
+  )
+})
+
+test('empty, nested and recursive values are written as JSON directly', () => {
+  const node = record('N', field('é"', 'string'), field('e', record('Empty')), field('n', array(['null', 'N', 'int'])))
+  const codec = parse(node).codec()
+  const leaf = { 'é"': 'x'.repeat(70_000), e: {}, n: [] }
+  const value = { 'é"': 'a"\\\n€', e: {}, n: [null, { N: leaf }, { int: 1 }] }
+  assert.deepEqual(bothJsonTexts(codec, codec.encode(value)), Array(2).fill(JSON.stringify(value)))
+  assert.deepEqual(bothJsonTexts(parse('bytes').codec(), Buffer.of(1, 2)), ['"AQI="', '"AQI="'])
 })

@@ -64,6 +64,11 @@ export function payloadDecoder(
   }
 }
 
+/** Decodes one value within a payload. */
+export function valueDecoder(type: AvroType, defaults: Defaults): Decode {
+  return new DecoderCompiler(defaults).compile(type, type)
+}
+
 class DecoderCompiler {
   readonly #defaults: Defaults
   /** By reader, then writer. */
@@ -144,13 +149,17 @@ class DecoderCompiler {
       return { name, decode: this.compile(type, source.type), target }
     })
     const properties = reader.fields.map(({ name }) => name)
-    const zeroWidthCount = 1 + writer.fields.filter(({ type }) => isZeroWidth(type)).length
-    return recordDecoder(properties, [...steps, ...defaultSteps], zeroWidthCount)
+    return recordDecoder(properties, [...steps, ...defaultSteps], zeroWidthCountOf(writer))
   }
 }
 
+/** The number of values without bytes that a record counts as. */
+export function zeroWidthCountOf({ fields }: RecordType): number {
+  return 1 + fields.filter(({ type }) => isZeroWidth(type)).length
+}
+
 /** Records are not included, because they count themselves. */
-function isZeroWidth(type: AvroType): boolean {
+export function isZeroWidth(type: AvroType): boolean {
   return type.kind === 'null' || (type.kind === 'fixed' && type.size === 0)
 }
 

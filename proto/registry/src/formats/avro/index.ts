@@ -9,6 +9,7 @@ import { dataTypeOf } from './data-type-of.ts'
 import { payloadDecoder } from './decoder.ts'
 import { Defaults, invalidDefaults } from './defaults.ts'
 import { payloadEncoder } from './encoder.ts'
+import { payloadTranscoder } from './json-transcoder.ts'
 import { TypeParser } from './parse-types.ts'
 import { schemaText } from './schema-text.ts'
 
@@ -80,11 +81,16 @@ function parseDependency(parser: TypeParser, { name, schema }: SchemaSource['dep
 function createCodec(root: AvroType, defaults: Defaults): PayloadCodec {
   const decode = payloadDecoder(root, root, defaults)
   let encode: ((value: DataValue) => Buffer) | undefined
+  let writeJson: PayloadCodec['writeJson']
   return {
     name: root.kind === 'record' ? root.fullName : null,
     type: dataTypeOf(root, defaults),
     decode,
     validate: (payload) => void decode(payload, true),
+    writeJson: (payload, output) => {
+      writeJson ??= payloadTranscoder(root, defaults)
+      writeJson(payload, output)
+    },
     encode: (value) => {
       encode ??= payloadEncoder(root, defaults)
       return encode(value)

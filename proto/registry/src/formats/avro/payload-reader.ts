@@ -4,11 +4,13 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { VALUE_DEPTH_MAX } from '../../limits.ts'
+import type { JsonBytes } from '../../values/json-bytes.ts'
 import { ValueError } from '../../values/value-error.ts'
 
 /** Records and nulls occupy no bytes of their own, so their number is limited by the size of the payload. */
 const ZERO_WIDTH_COUNT_BASE = 65_536
 const ZERO_WIDTH_COUNT_PER_BYTE = 8
+const NOT_UTF8 = 'the string is not valid UTF-8'
 
 /** Every method throws a ValueError if the bytes are invalid. */
 export class PayloadReader {
@@ -86,10 +88,14 @@ export class PayloadReader {
   string(): string {
     const start = this.#advance(this.#length())
     const text = this.#buffer.toString(undefined, start, this.#position)
-    if (text.includes('\ufffd') && !isUtf8(this.#buffer.subarray(start, this.#position))) {
-      throw new ValueError('the string is not valid UTF-8')
-    }
+    if (text.includes('\ufffd') && !isUtf8(this.#buffer.subarray(start, this.#position))) throw new ValueError(NOT_UTF8)
     return text
+  }
+
+  /** Appends a string as JSON. */
+  copyString(output: JsonBytes): void {
+    const start = this.#advance(this.#length())
+    if (!output.appendString(this.#buffer, start, this.#position)) throw new ValueError(NOT_UTF8)
   }
 
   /** Reads the index of an enum's symbol or a union's branch. */

@@ -2,12 +2,21 @@
 import { bytesAsJson } from '@stratalog/proto'
 import type { Record as JsonRecord, ReadRecordsParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import type { RecordPart } from '@stratalog/registry'
-import { schemaFields } from '@stratalog/registry/decoded-json'
+import { JsonBytes, schemaFields, schemaMembersText } from '@stratalog/registry/decoded-json'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { FoundRecord } from '../../../../service/record-search/search-progress.ts'
-import type { DecodedRecord, PartDecoding } from '../../../../service/schemas/records/record-types.ts'
+import { decodedSizeOf } from '../../../../service/record-search/topic-decoder.ts'
+import {
+  DecodedBytes,
+  type DecodedRecord,
+  type PartDecoding,
+} from '../../../../service/schemas/records/record-types.ts'
 import { apiErrorOf } from '../../error-response.ts'
 import type { HttpCall } from '../../http-call.ts'
+
+/** The usual size of a record's JSON without its value. */
+const USUAL_FRAME_BYTES = 160
+const JSON_HEADERS = { 'content-type': 'application/json; charset=utf-8' }
 
 interface FoundInPartition extends FoundRecord {
   readonly partition: number
@@ -78,7 +87,38 @@ export function sendRecords<Response extends RecordResponse>(
   mode: DecodeMode,
   headers: Readonly<Record<string, string>> = {},
 ): void {
-  call.send(200, { 'content-type': 'application/json; charset=utf-8', ...headers }, `${responseText(response, mode)}\n`)
+  call.send(200, { ...JSON_HEADERS, ...headers }, `${responseText(response, mode)}\n`)
+}
+
+/** Like {@link sendRecords} in the mode `json`, but decoded values are copied as bytes. */
+export function sendDecodedPage(
+  call: HttpCall,
+  partition: number,
+  records: readonly DecodedRecord[],
+  rest: object,
+): void {
+  const output = new JsonBytes(
+    records.reduce((sum, record) => sum + decodedSizeOf(record), USUAL_FRAME_BYTES * records.length),
+  )
+  output.appendText('{"records":[')
+  for (const [index, record] of records.entries()) {
+    if (index > 0) output.appendText(',')
+    const { offset, timestamp, key, headers, decodedKey, decodedValue } = record
+    if (decodedKey !== undefined || !(decodedValue instanceof DecodedBytes)) {
+      output.appendText(recordText(recordAsJson(partition, record), 'json'))
+      continue
+    }
+    // The members keep their order if the value and the fields of its schema replace a null.
+    const text = JSON.stringify(recordAsJson(partition, { offset, timestamp, key, value: null, headers }))
+    const at = text.indexOf(',"value":null') + ',"value":'.length
+    output.appendText(text.slice(0, at))
+    output.appendBytes(decodedValue.bytes)
+    output.appendText(
+      schemaMembersText('value', decodedValue.message, decodedValue.schemaKey) + text.slice(at + 'null'.length),
+    )
+  }
+  output.appendText(`],${JSON.stringify(rest).slice(1)}\n`)
+  call.send(200, JSON_HEADERS, output.bytes)
 }
 
 /** @param texts the JSON of the members that are already serialized. */
