@@ -6,14 +6,15 @@ import {
   decodeBatch,
   decodeBatchSync,
   type LogRecord,
-  type RecordReader,
+  RecordReader,
   readBatchHeader,
 } from '@stratalog/proto/records'
+import { decompressInline } from '../partition/batch-decompression.ts'
 import type { Partition } from '../partition/partition.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 
 /** The offsets come from committed records, which may lie beyond the start of another producer's open transaction. */
-const READ_OPTIONS = { isolation: 'uncommitted' } as const
+const READ_OPTIONS = { isolation: 'uncommitted', isLookup: true } as const
 const NO_BYTES = Buffer.alloc(0)
 
 /**
@@ -56,7 +57,10 @@ export async function useBatch(
   const [batch] = chunks
   if (batch === undefined) return offset + 1
   const header = readBatchHeader(batch, 0)
-  await withDecompressionLimit(header, async () => use(await recordsOf(batch, 0, header)))
+  const small = header.codec === 'none' ? null : decompressInline(batch.subarray(0, header.sizeBytes))
+  // The next decompression overwrites the records, and `use` may wait.
+  if (small !== null) await use(new RecordReader(header, Buffer.from(small.section), 0, small.section.length))
+  else await withDecompressionLimit(header, async () => use(await recordsOf(batch, 0, header)))
   return header.lastOffset + 1
 }
 

@@ -22,6 +22,7 @@ import type { ReadStart, Segment } from './segment.ts'
 
 /** Reading this many bytes in vain costs more than another read. */
 const SKIPPED_BYTES_MIN = 64 * 1024
+const LOOKUP_BYTES_MAX = 64 * 1024
 
 /** Supplies reusable read buffers, so that reads need not allocate. Each call invalidates the previous buffer. */
 export interface ReadMemory {
@@ -36,6 +37,8 @@ export interface ReadOptions {
   readonly memory?: ReadMemory | null
   /** Consulted before memory is allocated for batches. If it denies the allocation, the read returns no batches. */
   readonly admission?: ReadAdmission | null
+  /** Lets a small read run on this thread while such reads are fast, which saves most of its cost. */
+  readonly isLookup?: boolean
   /** Skips the CRC check, because the recipient of the batches verifies it. */
   readonly skipsCrc?: boolean
   /** Fails at corruption, without reporting it to the log's listener for repair. */
@@ -98,7 +101,9 @@ export class SegmentRead {
       const { memory, admission } = this.#query
       if (admission?.admit(memory?.capacityFor(bytes) ?? bytes) === false) return null
       const buffer = memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
-      const readBytes = await this.#file.read(buffer, position)
+      const isSmall = this.#query.isLookup === true && bytes <= LOOKUP_BYTES_MAX
+      const readBytes = await ((isSmall && this.#file.readSmall?.(buffer, position)) ||
+        this.#file.read(buffer, position))
       if (readBytes < buffer.length) throw this.#corruptionError(position + readBytes, 'the file ends early')
       if (this.#expectedBaseOffset === null) {
         const matchesAnchor =

@@ -108,3 +108,19 @@ test('while the disk is expected to block, no call runs on the main thread', asy
   nowMs = 1000
   assert.deepEqual([await where(), io.writesBlock], ['at once', false])
 })
+
+test('a slightly late call moves later ones to the pool only if the process has read from a disk', async () => {
+  let nowMs = 0
+  let readCount = 0
+  const io = new InlineIo({ diskReadMs: 0.4, diskReadCount: () => readCount, nowMs: () => nowMs, nextTurn: () => {} })
+  const call = (reads: number): Promise<string> =>
+    io.run(
+      () => {
+        nowMs += 1
+        readCount += reads
+        return 'at once'
+      },
+      async () => 'in the pool',
+    )
+  assert.deepEqual([await call(0), await call(8), await call(0)], ['at once', 'at once', 'in the pool'])
+})

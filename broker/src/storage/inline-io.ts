@@ -21,8 +21,13 @@ const BLOCKED_PERIOD_MAX_MS = 60_000
 const TURN_BUDGET_MS = 10
 
 export interface InlineIoOptions {
-  /** Default: {@link SLOW_CALL_MS}. */
-  readonly slowCallMs?: number
+  /**
+   * A call of at least this duration also counts as slow if the process has read from a disk since the last such call.
+   * Without a read, it has only waited for a CPU.
+   */
+  readonly diskReadMs?: number
+  /** Default: the operating system's count for this process. */
+  readonly diskReadCount?: () => number
   /** Default: `performance.now`. */
   readonly nowMs?: () => number
   /** Runs a task in the next turn of the event loop. Default: `setImmediate`. */
@@ -30,7 +35,9 @@ export interface InlineIoOptions {
 }
 
 export class InlineIo {
-  readonly #slowCallMs: number
+  readonly #diskReadMs: number
+  readonly #diskReadCount: () => number
+  #seenDiskReadCount = 0
   readonly #nowMs: () => number
   readonly #nextTurn: (task: () => void) => void
   /** When the first call of this event loop turn began; null if there has been none. */
@@ -42,11 +49,13 @@ export class InlineIo {
   #waiting: (() => void)[] = []
 
   constructor({
-    slowCallMs = SLOW_CALL_MS,
+    diskReadMs = SLOW_CALL_MS,
+    diskReadCount = () => process.resourceUsage().fsRead,
     nowMs = () => performance.now(),
     nextTurn = setImmediate,
   }: InlineIoOptions = {}) {
-    this.#slowCallMs = slowCallMs
+    this.#diskReadMs = diskReadMs
+    this.#diskReadCount = diskReadCount
     this.#nowMs = nowMs
     this.#nextTurn = nextTurn
   }
@@ -93,8 +102,16 @@ export class InlineIo {
       return Promise.reject(error)
     } finally {
       const endMs = this.#nowMs()
-      if (endMs - startMs > this.#slowCallMs) this.#useThreadPoolUntilMs = endMs + THREAD_POOL_PERIOD_MS
+      if (this.#isSlow(endMs - startMs)) this.#useThreadPoolUntilMs = endMs + THREAD_POOL_PERIOD_MS
     }
+  }
+
+  #isSlow(durationMs: number): boolean {
+    if (durationMs > SLOW_CALL_MS) return true
+    if (durationMs <= this.#diskReadMs) return false
+    const seenCount = this.#seenDiskReadCount
+    this.#seenDiskReadCount = this.#diskReadCount()
+    return this.#seenDiskReadCount !== seenCount
   }
 
   #beginTurn(nowMs: number): void {
@@ -118,4 +135,4 @@ export class InlineIo {
 }
 
 /** For the many small reads of key lookups. Any of them that has waited for a disk counts as slow. */
-export const LOOKUP_IO: InlineIo = new InlineIo({ slowCallMs: 0.4 })
+export const LOOKUP_IO: InlineIo = new InlineIo({ diskReadMs: 0.4 })
