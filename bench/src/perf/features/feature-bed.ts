@@ -123,13 +123,18 @@ export class FeatureBed implements AsyncDisposable {
   }
 
   task(name: TaskName, topic: string, detail = '', address: string = this.options.address): Promise<Usage> {
-    const { shape, nodeFlags, serverPids } = this.options
-    const options = JSON.stringify({ shape, recordCount: this.#recordCount, address, topic, serverPids, detail })
-    return this.run(process.execPath, ...process.execArgv, ...nodeFlags, TASK_PATH, name, options)
+    return this.run(...this.#taskCommand(name, topic, detail, address))
   }
 
   kcat(...args: string[]): Promise<Usage> {
     return this.run('kcat', '-qb', this.options.address, ...args)
+  }
+
+  /** Pipes kcat's output into a task. No argument of kcat may contain a space. */
+  kcatInto(args: readonly string[], name: TaskName, detail: string): Promise<Usage> {
+    const { address } = this.options
+    const task = this.#taskCommand(name, '', detail, address)
+    return this.run('bash', '-o', 'pipefail', '-c', 'kcat $0 | "$@"', ['-qb', address, ...args].join(' '), ...task)
   }
 
   /** Measures the whole process, unless it prints the times of its work. */
@@ -151,6 +156,12 @@ export class FeatureBed implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#newTopics.push(...(await Promise.all(this.#topics.values())))
     await this.reset()
+  }
+
+  #taskCommand(name: TaskName, topic: string, detail: string, address: string): string[] {
+    const { shape, nodeFlags, serverPids } = this.options
+    const options = JSON.stringify({ shape, recordCount: this.#recordCount, address, topic, serverPids, detail })
+    return [process.execPath, ...process.execArgv, ...nodeFlags, TASK_PATH, name, options]
   }
 
   #shared(kind: string, configs: Record<string, string>, fill: (name: string) => Promise<unknown>): Promise<string> {

@@ -13,6 +13,7 @@ export interface FeatureRow {
 const INDEXED = { 'key.index': 'true' }
 const UNCOMPRESSED = { codec: 'none' } as const
 const GROUPING = 'select state, count(*), avg(price) from % group by state'
+const PIPE = 'kcat into DuckDB'
 const RARE_TEXT = 'ITEM-777'
 const DUCKDB_FORMATS = {
   ndjson: 'json',
@@ -30,14 +31,24 @@ function duckdb(query: string): Measure {
   return (bed) => bed.task('duckdb', '', query.replace('%', `read_json('${bed.valueFile}')`))
 }
 
-function duckdbCopy(format: keyof typeof DUCKDB_FORMATS): Measure {
-  return (bed) => duckdb(`copy (from %) to '${bed.output}' (format ${DUCKDB_FORMATS[format]})`)(bed)
+function copyQuery(bed: FeatureBed, format: keyof typeof DUCKDB_FORMATS): string {
+  return `copy (from %) to '${bed.output}' (format ${DUCKDB_FORMATS[format]})`
 }
 
 /** The settings let kcat fetch as fast as it can, and stop soon after the end. */
-function kcatRead(...args: string[]): Measure {
+function kcatReadArgs(topic: string): string[] {
   const settings = ['fetch.wait.max.ms=10', 'queued.min.messages=10000000', 'queued.max.messages.kbytes=1000000']
-  return async (bed) => bed.kcat('-Cet', await bed.topic(), ...settings.map((each) => `-X${each}`), ...args)
+  return ['-Cet', topic, ...settings.map((each) => `-X${each}`)]
+}
+
+function kcatRead(...args: string[]): Measure {
+  return async (bed) => bed.kcat(...kcatReadArgs(await bed.topic()), ...args)
+}
+
+/** Like {@link duckdb}, but it reads the topic too, as a user without our commands would. */
+function pipedDuckdb(query: string): Measure {
+  const piped = query.replace('%', "read_ndjson('/dev/stdin')")
+  return async (bed) => bed.kcatInto(kcatReadArgs(await bed.topic()), 'duckdb', piped)
 }
 
 const sending =
@@ -104,17 +115,17 @@ export const FEATURE_ROWS: readonly FeatureRow[] = [
     bed.run('sh', '-c', 'grep -i "$0" "$1" | wc', RARE_TEXT, bed.valueFile),
   ),
   row('field search', search('price>999.8'), 'DuckDB', duckdb('from % where price > 999.8')),
-  row('sql count', sql('select count(*) from %'), 'DuckDB', duckdb('select count(*) from %')),
-  row('sql group by', sql(GROUPING), 'DuckDB', duckdb(GROUPING)),
+  row('sql count', sql('select count(*) from %'), PIPE, pipedDuckdb('select count(*) from %')),
+  row('sql group by', sql(GROUPING), PIPE, pipedDuckdb(GROUPING)),
   ...(Object.keys(DUCKDB_FORMATS) as (keyof typeof DUCKDB_FORMATS)[]).map((format) =>
     row(
       `export ${format}`,
       async (bed) => bed.cli('replay', await bed.topic(), '--out', bed.output, '--format', format),
-      'DuckDB',
-      duckdbCopy(format),
+      PIPE,
+      (bed) => pipedDuckdb(copyQuery(bed, format))(bed),
     ),
   ),
-  row('table run', writeTable, 'DuckDB', duckdbCopy('parquet')),
+  row('table run', writeTable, 'DuckDB', (bed) => duckdb(copyQuery(bed, 'parquet'))(bed)),
   row(
     'backup',
     async (bed) => bed.cli('backup', bed.output, '--topic', await bed.topic({}, UNCOMPRESSED)),
